@@ -40,7 +40,7 @@ it('gives the reason with everything that it kept from happening', async () => {
   ]);
   for (const { message, facts } of findings) {
     expect(message).toMatch(
-      /the training was stopped before a round was closed: .* training diverged: .*; lower the learning rate$/u,
+      /the training was stopped before a round was closed: .* training diverged: .*; lower the learning rate, or scale the data$/u,
     );
     expect(message.match(/was stopped/gu)).toHaveLength(1);
     expect(facts!.map(({ words: said }) => said)).toEqual([expect.stringMatching(/^the training was stopped/u)]);

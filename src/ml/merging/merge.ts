@@ -8,13 +8,19 @@
  *
  * Sites have more samples. Their coordinates count as round(delta · 2^30 · samples / samplesUnit), which leaves room
  * for 2^17 units. Each update then moves the mean by at most samplesUnit / 2^31 / all samples from its true value.
+ *
+ * wide-sums.ts builds on this for the numbers that may be far larger or smaller than the step of a weight.
  */
 import { assert } from '../../kernel/assert.ts';
+import type { Range } from '../models/tensor-kinds.ts';
 import { addQuotients, suitsKernels, sumRounded, type RoundedTerm } from './merging-workspace.ts';
 
-const scale = 1_073_741_824; // 2^30
+/** The integer that a coordinate of 1 counts as. */
+export const scale = 1_073_741_824; // 2^30
 /** Largest accepted magnitude of a coordinate, exclusive; honest updates stay far below. */
 export const coordinateMax = 64;
+/** The same for a wide number, such as the change of a running variance. */
+export const wideMax = 18_446_744_073_709_551_616; // 2^64
 /** All samples of one merge together stay below this. */
 export const mergedSamplesMax = 131_072;
 
@@ -32,17 +38,19 @@ export function isMergeable(coordinate: number): boolean {
 /** Why an update is unfit for any merge. */
 export type DeltaFault = 'nonFiniteUpdate' | 'overflowingUpdate';
 
-/** The first coordinate that no merge accepts; −1 when there is none. */
-function firstUnmergeable(delta: Float32Array): number {
-  for (let index = 0, count = delta.length | 0; index < count; index += 1) {
-    if (!isMergeable(delta[index]!)) return index;
+/** The first coordinate that no merge accepts; −1 when there is none. `wide` is in ascending order. */
+export function firstUnmergeable(delta: Float32Array, wide: readonly Range[] = []): number {
+  let index = 0;
+  for (const { offset, length } of [...wide, { offset: delta.length, length: 0 }]) {
+    for (; index < offset; index += 1) if (!isMergeable(delta[index]!)) return index;
+    for (; index < offset + length; index += 1) if (!(Math.abs(delta[index]!) < wideMax)) return index;
   }
   return -1;
 }
 
 /** What is wrong with the coordinates of an update; undefined when all are mergeable. */
-export function faultOfDelta(delta: Float32Array): DeltaFault | undefined {
-  if (firstUnmergeable(delta) < 0) return undefined;
+export function faultOfDelta(delta: Float32Array, wide?: readonly Range[]): DeltaFault | undefined {
+  if (firstUnmergeable(delta, wide) < 0) return undefined;
   return delta.every(Number.isFinite) ? 'overflowingUpdate' : 'nonFiniteUpdate';
 }
 
@@ -100,7 +108,7 @@ export function sumUpdates(
   const sums = room ?? new Float64Array(dimensions);
   if (suitsKernels(dimensions)) {
     const terms = all.map((update) => termOf(update, samplesUnit));
-    if (!sumRounded(sums, terms, coordinateMax)) all.forEach(requireMergeable);
+    if (!sumRounded(sums, terms, coordinateMax)) all.forEach((update) => requireMergeable(update));
   } else addWithoutSimd(sums.fill(0), all, samplesUnit);
   return samplesUnit === undefined ? { sums, samples } : { sums, samples, samplesUnit };
 }
@@ -117,7 +125,7 @@ function addWithoutSimd(sums: Float64Array, updates: readonly WeightedUpdate[], 
     return;
   }
   for (let first = 0; first < updates.length; first += 4) {
-    if (!addFourInto(sums, updates, first)) updates.forEach(requireMergeable);
+    if (!addFourInto(sums, updates, first)) updates.forEach((update) => requireMergeable(update));
   }
 }
 
@@ -173,8 +181,11 @@ function refuseCoordinate(worker: string, index: number, coordinate: number): ne
 }
 
 /** Throws `UpdateRefused`, naming the worker, for an update that is unfit for any merge. */
-export function requireMergeable({ worker, delta }: Pick<WeightedUpdate, 'worker' | 'delta'>): void {
-  const index = firstUnmergeable(delta);
+export function requireMergeable(
+  { worker, delta }: Pick<WeightedUpdate, 'worker' | 'delta'>,
+  wide?: readonly Range[],
+): void {
+  const index = firstUnmergeable(delta, wide);
   if (index >= 0) refuseCoordinate(worker, index, delta[index]!);
 }
 
@@ -193,7 +204,7 @@ export function isReachable({ sums, samples, samplesUnit }: PartialSum): boolean
   return true;
 }
 
-/** Adds two partial sums into a new one. Throws `UpdateRefused` when there are too many samples. */
+/** Adds two partial sums into a new one. Throws `UpdateRefused` for too many samples, or too large a total. */
 export const addSums = (a: PartialSum, b: PartialSum): PartialSum => addInPlace({ ...a, sums: a.sums.slice() }, b);
 
 /** `addSums` that overwrites the coordinates of `total`. */
@@ -201,8 +212,7 @@ export function addInPlace(total: PartialSum, part: PartialSum): PartialSum {
   const { sums } = total;
   assert(sums.length === part.sums.length, `sums of ${sums.length} and ${part.sums.length} coordinates do not add`);
   const samples = addedSamples(total.samples, part.samples, part.samplesUnit);
-  const isExact = addExactly(sums, part.sums);
-  assert(isExact, 'every sum of a merge is below 2^53');
+  if (!addExactly(sums, part.sums)) throw new UpdateRefused('the sums of a merge add up to 2^53 or more');
   return { ...part, sums, samples };
 }
 
@@ -241,12 +251,18 @@ export function meanOf({ sums, samples, samplesUnit = 1 }: PartialSum): Float64A
   return sums.map((sum) => sum / ((scale * samples) / samplesUnit));
 }
 
-/** The largest float32 that a merge accepts. */
-const largestMergeable = coordinateMax * (1 - 1 / 16_777_216);
+/** The largest float32 below a power of two, as a share of it. */
+const justBelow = 1 - 1 / 16_777_216;
 
-/** Clamps a coordinate to the range that a merge accepts. */
-export const nearestMergeable = (coordinate: number): number =>
-  Math.max(-largestMergeable, Math.min(largestMergeable, coordinate));
+/** Clamps a coordinate to the range that a merge accepts. `limit` is `wideMax` for a wide number. */
+export const nearestMergeable = (coordinate: number, limit: number = coordinateMax): number =>
+  Math.max(-limit * justBelow, Math.min(limit * justBelow, coordinate));
 
-/** `meanOf` as an update. Rounding to float32 could otherwise reach the limit. */
-export const mergeableMean = (sum: PartialSum): Float32Array => new Float32Array(meanOf(sum).map(nearestMergeable));
+/** A mean as an update. Rounding to float32 could otherwise reach the limit, and a lie under masks could pass it. */
+export function mergeableMean(mean: Float64Array, wide: readonly Range[]): Float32Array {
+  const update = Float32Array.from(mean, (coordinate) => nearestMergeable(coordinate));
+  for (const { offset, length } of wide) {
+    for (let at = offset; at < offset + length; at += 1) update[at] = nearestMergeable(mean[at]!, wideMax);
+  }
+  return update;
+}

@@ -92,7 +92,7 @@ export const ListedTensor = Schema.Struct({
   /** False if the optimiser does not update it, as with running statistics. `kind` says more. */
   trainable: Schema.optionalKey(Schema.Boolean),
   kind: Schema.optionalKey(TensorKind),
-  /** A statistic may change this many times as far in a round as a weight. It is then never clamped. */
+  /** The unit in which a statistic counts in an update. DP-FedAvg clips it and adds noise to it in this unit. */
   wide: Schema.optionalKey(size(1_048_576).check(Schema.isGreaterThan(1))),
   /** The tensor of a trainer to which this one is tied, and whose values it always has. */
   sameAs: Schema.optionalKey(Schema.String),

@@ -10,7 +10,7 @@ import { tensorsOf, type ListedTensor, type Model, type PlacedTensor } from './m
 /** Consecutive coordinates of a vector. */
 export type Range = { readonly offset: number; readonly length: number };
 
-/** One count in an update. With 2^−18, every count that float32 holds exactly is within the range of a merge. */
+/** One count in an update. It is small, so that counts do not sway the norm of an update. */
 const countUnit = 1 / 262_144;
 
 /** What a change of 1 in this tensor is in an update. */
@@ -32,6 +32,15 @@ export const isStatistic = ({ kind }: ListedTensor): boolean => kind === 'statis
 /** Whether it is unknown if the tensor is frozen or a statistic. */
 export const isUndeclared = ({ trainable, kind, sameAs }: ListedTensor): boolean =>
   trainable === false && kind === undefined && sameAs === undefined;
+
+/** A larger tensor without a kind is most likely frozen, and its digits would multiply the bytes of a masked update. */
+export const undeclaredWideMax = 4_096;
+
+/** The tensors whose changes may have any magnitude (ml/merging/wide-sums.ts), in ascending order. */
+export function wideTensorsOf(model: Model): readonly PlacedTensor[] {
+  const sent = untrainedTensorsOf(model).filter((tensor) => !isNeverSent(tensor));
+  return sent.filter((tensor) => !isUndeclared(tensor) || tensor.length <= undeclaredWideMax);
+}
 
 /** Whether a name is like `running_var` or `movingVariance`, and unlike `log_var` or `covariance`. */
 export const namesVariance = (name: string): boolean => /(?<![lL]og_?)(?:(?<![a-z])v|V)ar(?:iance)?s?\d*$/u.test(name);
@@ -118,11 +127,13 @@ function settleTensor(
 ): void {
   const { name, kind, offset, length } = tensor;
   const isVariance = kind === 'variance' || (kind === undefined && namesVariance(name));
+  const unit = unitOf(tensor);
   for (let at = offset; at < offset + length; at += 1) {
     const earlier = before[at]!;
-    if (tensor.wide !== undefined && update !== undefined) after[at] = earlier + update[at]! / unitOf(tensor);
+    const moved = update === undefined ? after[at]! : earlier + update[at]! / unit;
+    after[at] = moved;
     if (kind === 'counter') {
-      after[at] = Math.round(update === undefined ? after[at]! : earlier + update[at]! / countUnit);
+      after[at] = Math.round(moved);
     } else if (kind === 'frozen' || after[at] === earlier) {
       after[at] = earlier; // Adding 0 turns −0 into 0.
     } else if (isVariance && after[at]! < 0) {

@@ -14,14 +14,18 @@ import {
   coordinateMax,
   isReachable,
   mergedSamplesMax,
-  nearestMergeable,
-  sumUpdates,
+  scale,
   UpdateRefused,
   type PartialSum,
 } from '../merging/merge.ts';
+import { sumLengthOf, sumWhole, type SumLayout } from '../merging/wide-sums.ts';
 
 /** The length of the contribution for an update with `dimensions` coordinates. */
-export const contributionLength = (dimensions: number): number => dimensions + 1;
+const contributionLength = (dimensions: number): number => dimensions + 1;
+
+/** The length of a contribution under a mechanism of privacy, or none. A clipped update is small, and needs no digits. */
+export const contributionLengthOf = (layout: SumLayout, mechanism: string | undefined): number =>
+  contributionLength(mechanism === 'dp-fedavg' ? layout.length : sumLengthOf(layout));
 
 /** Throws `UpdateRefused`. Its message may be told to others, so it names no coordinate. */
 function requireFinite(delta: Float32Array): void {
@@ -29,10 +33,11 @@ function requireFinite(delta: Float32Array): void {
 }
 
 /** An update weighted by its samples. Throws `UpdateRefused`. */
-export function encodeWeighted(delta: Float32Array, samples: number, samplesUnit?: number): Float64Array {
-  const contribution = new Float64Array(contributionLength(delta.length));
-  contribution.set(sumUpdates([{ worker: 'this worker', samples, delta }], delta.length, samplesUnit).sums);
-  contribution[delta.length] = samples;
+export function encodeWeighted(delta: Float32Array, samples: number, layout: SumLayout): Float64Array {
+  const { sums } = sumWhole([{ worker: 'this worker', samples, delta }], layout);
+  const contribution = new Float64Array(contributionLength(sums.length));
+  contribution.set(sums);
+  contribution[sums.length] = samples;
   return contribution;
 }
 
@@ -123,8 +128,6 @@ export interface NoisyMean {
 export function decodeClipped(total: Float64Array, clipping: Clipping, expected: number): NoisyMean {
   const { radius, vote } = unitsOf(clipping);
   const unit = clipping.clip / (radius * expected);
-  const delta = new Float32Array(total.length - 1);
-  for (let index = 0; index < delta.length; index += 1) delta[index] = nearestMergeable(total[index]! * unit);
-  const sum = sumUpdates([{ worker: 'all workers', samples: 1, delta }], delta.length);
-  return { sum, unclipped: vote === 0 ? null : 0.5 + total[delta.length]! / (2 * vote * expected) };
+  const sums = total.subarray(0, -1).map((integer) => Math.floor(Math.fround(integer * unit) * scale + 0.5));
+  return { sum: { sums, samples: 1 }, unclipped: vote === 0 ? null : 0.5 + total.at(-1)! / (2 * vote * expected) };
 }

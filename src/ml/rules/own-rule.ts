@@ -7,7 +7,8 @@ import { printable, truncated } from '../../kernel/text/plain-words.ts';
 import type { ModuleExports } from '../../kernel/user-code/modules.ts';
 import { asyncMistake, isPromise } from '../../kernel/user-code/user-calls.ts';
 import { copyOf } from '../../kernel/values/plain-values.ts';
-import { coordinateMax, isMergeable } from '../merging/merge.ts';
+import { coordinateMax, firstUnmergeable } from '../merging/merge.ts';
+import type { Range } from '../models/tensor-kinds.ts';
 import { drawBetween, streamOf } from '../streams.ts';
 import { dot } from './geometry.ts';
 import { checkMemory, encodeMemory, isEmptyMemory, type RuleMemory } from './rule-memory.ts';
@@ -80,6 +81,7 @@ export function runOwnRule(
   exports: ModuleExports,
   updates: readonly Float32Array[],
   context: OwnRuleContext,
+  wide: readonly Range[] = [],
 ): Float32Array {
   const rule = exports['aggregate'] ?? exports['default'];
   if (typeof rule !== 'function') {
@@ -108,17 +110,18 @@ export function runOwnRule(
     throw new TaskRefused(`${where} replaced context.memory: change that object in place, as in memory.count = 1`);
   }
   checkMemory(memory, where);
-  return checkedUpdate(result, weights.length, where);
+  return checkedUpdate(result, weights.length, wide, where);
 }
 
-function checkedUpdate(result: unknown, dimensions: number, where: string): Float32Array {
+function checkedUpdate(result: unknown, dimensions: number, wide: readonly Range[], where: string): Float32Array {
   const expected = `expected an array of ${dimensions} numbers, one for each weight`;
   if (!(Array.isArray(result) || result instanceof Float32Array || result instanceof Float64Array)) {
     throw new TaskRefused(`${where} returned ${result === null ? 'null' : typeof result}: ${expected}`);
   }
   if (result.length !== dimensions) throw new TaskRefused(`${where} returned ${result.length} values: ${expected}`);
-  const unfit = result.findIndex((value: unknown) => typeof value !== 'number' || !isMergeable(Math.fround(value)));
-  if (unfit < 0) return new Float32Array(result);
+  const update = Float32Array.from(result, (value: unknown) => (typeof value === 'number' ? value : NaN));
+  const unfit = firstUnmergeable(update, wide);
+  if (unfit < 0) return update;
   const found = typeof result[unfit] === 'number' ? result[unfit] : typeof result[unfit];
   throw new TaskRefused(
     `${where} returned ${found} at coordinate ${unfit}: expected a number between ±${coordinateMax}`,

@@ -5,15 +5,15 @@ import { coordinateMedian } from './coordinate-median.ts';
 
 type Aggregate = (vectors: readonly Float32Array[]) => Float32Array;
 
+/** The rules that take each coordinate by itself, and a user's rule, which decides for itself. */
+const rulesWithoutNorms = new Set(['average', 'median', 'trimmed-mean', 'meamed', 'file']);
+
 /**
- * Whether a rule scales updates by their norms. It must not see running statistics: they can be far larger than the
- * rest, and point the same way for a worker that learns from wrong labels.
+ * Whether a rule compares or scales updates by their norms. It must not see running statistics: they can be far larger
+ * than the rest, and point the same way for a worker that learns from wrong labels.
  */
-export function scalesUpdates({ name, preAggregate = [] }: RobustRule): boolean {
-  return (
-    ['fltrust', 'signguard', 'centered-clipping'].includes(name) ||
-    preAggregate.some((step) => step.name === 'arc' || step.name === 'static-clipping')
-  );
+export function usesNorms({ name, preAggregate = [] }: RobustRule): boolean {
+  return !rulesWithoutNorms.has(name) || preAggregate.some((step) => step.name !== 'bucketing');
 }
 
 /** A vector with these ranges cleared. It is a copy, unless there are no ranges. */

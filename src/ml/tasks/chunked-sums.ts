@@ -9,19 +9,12 @@ import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { allocateBlob } from '../../kernel/storage/shared-bytes.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { combineFingerprints, fingerprintOf } from '../merging/fingerprint.ts';
-import {
-  addInPlace,
-  applySum,
-  meanOf,
-  requireMergeable,
-  sumUpdates,
-  type PartialSum,
-  type WeightedUpdate,
-} from '../merging/merge.ts';
+import { addInPlace, applySum, meanOf, type PartialSum, type WeightedUpdate } from '../merging/merge.ts';
 import { packChunks, packedSumBytesMax, PackedSumRefused, unpackChunks } from '../merging/packed-sums.ts';
-import { parameterCount, tensorsOf, type Model } from '../models/models.ts';
+import { joinDigits, sumInChunks, sumLengthOf } from '../merging/wide-sums.ts';
+import { tensorsOf } from '../models/models.ts';
 import { settleChunk, tieTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
-import { checkedSum, readVector } from './task-blobs.ts';
+import { checkedSum, layoutOf, readVector, type SumShape } from './task-blobs.ts';
 
 /** The sums of a chunk take 256 KiB. */
 export const chunkCoordinates = 32_768;
@@ -29,10 +22,9 @@ export const chunkCoordinates = 32_768;
 /** Whether a sum of this length is made in chunks. */
 export const isChunked = (dimensions: number): boolean => dimensions > 4 * chunkCoordinates;
 
-interface Round {
+interface Round extends SumShape {
   readonly seed: number;
   readonly round: number;
-  readonly samplesUnit?: number;
 }
 
 /** A packed sum as an input names it. `what` names it in a refusal. */
@@ -47,22 +39,6 @@ export type WrittenSum = { readonly sum: BlobRef; readonly samples: number; read
 const samplesOf = (parts: readonly { readonly samples: number }[]): number =>
   parts.reduce((sum, { samples }) => sum + samples, 0);
 
-/** The chunks of the sum of some updates. Each overwrites the one before. Throws `UpdateRefused`. */
-function* chunksOfSum(updates: readonly WeightedUpdate[], samplesUnit: number | undefined): Generator<PartialSum> {
-  const { length } = updates[0]!.delta;
-  const room = new Float64Array(chunkCoordinates);
-  try {
-    for (let first = 0; first < length; first += chunkCoordinates) {
-      const count = Math.min(chunkCoordinates, length - first);
-      const cut = updates.map((update) => ({ ...update, delta: update.delta.subarray(first, first + count) }));
-      yield sumUpdates(cut, count, samplesUnit, room.subarray(0, count));
-    }
-  } catch (error) {
-    updates.forEach(requireMergeable); // Names a coordinate by its place in the whole update.
-    throw error;
-  }
-}
-
 /** The sum that this thread wrote last. A single aggregator applies it next, and need not fingerprint it again. */
 let lastWritten: { readonly key: string; readonly fingerprint: number } | undefined;
 
@@ -70,25 +46,24 @@ const keyOf = ({ blob }: BlobRef, { seed, round }: Round): string => `${blob} ${
 
 /** Adds at least one update. Throws `UpdateRefused`. */
 export function writeSumOfUpdates(updates: readonly WeightedUpdate[], input: Round, context: TaskContext): WrittenSum {
+  const layout = layoutOf(input);
   const fingerprints: number[] = [];
   function* chunks(): Generator<Float64Array> {
     let first = 0;
-    for (const { sums } of chunksOfSum(updates, input.samplesUnit)) {
+    for (const { sums } of sumInChunks(updates, layout, chunkCoordinates)) {
       fingerprints[first / chunkCoordinates] ??= fingerprintOf(sums, input.seed, input.round, first);
       first += chunkCoordinates;
       yield sums;
     }
   }
-  const sum = writeChunks(chunks, updates[0]!.delta.length, input, context, updates);
+  const sum = writeChunks(chunks, sumLengthOf(layout), input, context, updates);
   const fingerprint = combineFingerprints(fingerprints);
   lastWritten = { key: keyOf(sum, input), fingerprint };
   return { sum, samples: samplesOf(updates), fingerprint };
 }
 
-interface Basis {
-  readonly model: Model;
+interface Basis extends SumShape {
   readonly weights: BlobRef;
-  readonly samplesUnit?: number;
 }
 
 interface NextWeights {
@@ -97,17 +72,34 @@ interface NextWeights {
   write(): BlobRef;
 }
 
-function nextWeights({ model, weights }: Basis, context: TaskContext): NextWeights {
+function nextWeights(input: Basis, context: TaskContext): NextWeights {
+  const { model, weights } = input;
+  const layout = layoutOf(input);
   const untrained = untrainedTensorsOf(model);
   const before = readVector(model, weights, 'weights', context);
   const after = floatsOfBytes(allocateBlob(before.byteLength));
+  const digits = new Float64Array(sumLengthOf(layout) - before.length);
   return {
     apply(total, first) {
       const earlier = before.subarray(first, first + chunkCoordinates);
-      const merged = applySum(earlier, total, after.subarray(first, first + chunkCoordinates));
-      settleChunk(untrained, first, earlier, merged, () => meanOf(total));
+      const plain = { ...total, sums: total.sums.subarray(0, earlier.length) };
+      const merged = applySum(earlier, plain, after.subarray(first, first + chunkCoordinates));
+      settleChunk(untrained, first, earlier, merged, () => meanOf(plain));
+      digits.set(meanOf({ ...total, sums: total.sums.subarray(earlier.length) }), Math.max(0, first - before.length));
     },
-    write: () => context.write(bytesOfFloats(untrained.length > 0 ? tieTensors(tensorsOf(model), after) : after)),
+    write() {
+      for (const [index, change] of joinDigits(digits, layout).entries()) {
+        const tensor = layout.wide[index]!;
+        settleChunk(
+          [tensor],
+          tensor.offset,
+          before.subarray(tensor.offset),
+          after.subarray(tensor.offset),
+          () => change,
+        );
+      }
+      return context.write(bytesOfFloats(untrained.length > 0 ? tieTensors(tensorsOf(model), after) : after));
+    },
   };
 }
 
@@ -115,7 +107,7 @@ function nextWeights({ model, weights }: Basis, context: TaskContext): NextWeigh
 export function applyUpdates(updates: readonly WeightedUpdate[], input: Basis, context: TaskContext): BlobRef {
   const next = nextWeights(input, context);
   let first = 0;
-  for (const total of chunksOfSum(updates, input.samplesUnit)) {
+  for (const total of sumInChunks(updates, layoutOf(input), chunkCoordinates)) {
     next.apply(total, first);
     first += chunkCoordinates;
   }
@@ -128,7 +120,7 @@ export function applySums(
   input: Round & Basis,
   context: TaskContext,
 ): WrittenSum & { readonly weights: BlobRef } {
-  const length = parameterCount(input.model);
+  const length = sumLengthOf(layoutOf(input));
   const next = nextWeights(input, context);
   const isKnown = parts.length === 1 && lastWritten?.key === keyOf(parts[0]!.sum, input);
   const fingerprints: number[] = isKnown ? [lastWritten!.fingerprint] : [];

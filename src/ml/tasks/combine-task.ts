@@ -10,16 +10,10 @@ import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { Compression } from '../compression/compression.ts';
 import { bytesOfFloats } from '../floats.ts';
-import {
-  faultOfDelta,
-  meanOf,
-  samplesUnitFor,
-  sumUpdates,
-  type DeltaFault,
-  type WeightedUpdate,
-} from '../merging/merge.ts';
+import { faultOfDelta, samplesUnitFor, type DeltaFault, type WeightedUpdate } from '../merging/merge.ts';
+import { meanUpdateOf, sumWhole } from '../merging/wide-sums.ts';
 import { Model, parameterCount } from '../models/models.ts';
-import { applyUpdate, computeUpdate } from '../models/tensor-kinds.ts';
+import { applyUpdate, computeUpdate, wideTensorsOf } from '../models/tensor-kinds.ts';
 import { unpackOrFindFault } from '../own-jobs/packed.ts';
 import { AggregationRule, refusalOf } from '../rules/aggregation-rule.ts';
 import { excessOf } from '../rules/rule-work.ts';
@@ -28,7 +22,7 @@ import { operationsOfCoding } from './compressed-updates.ts';
 import { applyMean } from './merging-tasks.ts';
 import { aggregateByRule, workOfRule } from './rule-merging.ts';
 import { joinState, splitState } from './stored-memory.ts';
-import { readVector } from './task-blobs.ts';
+import { layoutOf, readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { Blob, Round } from './task-inputs.ts';
 
@@ -95,7 +89,7 @@ export function readPart(input: CombineInput, part: typeof Part.Type, context: T
   if (typeof values === 'string') return values;
   if (!(samples > 0 && samples <= samplesMax)) return 'wrongSamples';
   const delta = isModel ? computeUpdate(model, readVector(model, weights, 'weights', context), values) : values;
-  return faultOfDelta(delta) ?? delta;
+  return faultOfDelta(delta, wideTensorsOf(model)) ?? delta;
 }
 
 /** The mean weighs by whole numbers. Fractions, such as the mixing weights of gossip, are scaled to 30 bits. */
@@ -116,8 +110,12 @@ function aggregate(
   const write = (vector: Float32Array): BlobRef => context.write(bytesOfFloats(vector));
   if (rule.name === 'mean') {
     const unit = samplesUnitFor(addUp(updates.map(({ samples }) => samples)));
-    const sum = sumUpdates(updates, parameterCount(model), unit === 1 ? undefined : unit);
-    return { update: write(new Float32Array(meanOf(sum))), weights: applyMean(input, sum, context).weights };
+    const layout = layoutOf({ model, samplesUnit: unit === 1 ? undefined : unit });
+    const sum = sumWhole(updates, layout);
+    return {
+      update: write(new Float32Array(meanUpdateOf(sum, layout))),
+      weights: applyMean(input, sum, context).weights,
+    };
   }
   const { memory } = splitState(input.memory ?? null, context);
   const change = aggregateByRule(rule, { ...input, memory }, updates, context);

@@ -13,13 +13,13 @@ import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { notesKey } from '../../kernel/verdicts/notes.ts';
 import { Attack } from '../attacks/attack.ts';
-import { forgeUpdate, type Forged } from '../attacks/forge.ts';
+import { clamped, forgeUpdate, type Forged } from '../attacks/forge.ts';
 import { smallFactors, type Rehearsal } from '../attacks/optimised.ts';
 import { catchMistake } from '../attacks/own-attack.ts';
 import { Compression } from '../compression/compression.ts';
 import type { WeightedUpdate } from '../merging/merge.ts';
 import { Model, parameterCount } from '../models/models.ts';
-import { applyUpdate, computeUpdate } from '../models/tensor-kinds.ts';
+import { applyUpdate, computeUpdate, wideTensorsOf } from '../models/tensor-kinds.ts';
 import { AggregationRule, refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
 import { averageBySamples } from '../rules/geometry.ts';
 import { excessOf } from '../rules/rule-work.ts';
@@ -122,6 +122,14 @@ function findCommonPart(given: ForgeInput): ValueMap | undefined {
   return { ...input, ownBytes: own?.bytes ?? null } as ValueMap;
 }
 
+/** Attacks work within the range of a weight's change. A far larger statistic would decide all their norms. */
+function narrowStatistics(model: ForgeInput['model'], update: Float32Array): Float32Array {
+  const wide = wideTensorsOf(model);
+  const narrowed = wide.length === 0 ? update : update.slice();
+  for (const { offset, length } of wide) narrowed.set(clamped(update.subarray(offset, offset + length)), offset);
+  return narrowed;
+}
+
 function forge(input: ForgeInput, context: TaskContext): ValueMap {
   if (noteBytesOf(input.strategy) > 0) return forgeWithNote(input, context);
   if (input.origin !== undefined) return forgeModel(input, input.origin, context);
@@ -144,7 +152,7 @@ function forge(input: ForgeInput, context: TaskContext): ValueMap {
       : undefined;
   const parts: Forged[] = [];
   for (let part = 0; part < vectors; part += 1) {
-    const honestVectors = honestParts.map((update) => update[part]!);
+    const honestVectors = honestParts.map((update) => narrowStatistics(model, update[part]!));
     const attack: Attack = parts[0]?.victim === undefined ? input.attack : { name: 'mimic', victim: parts[0].victim };
     const prepareRehearsal = () => rehearsalOf(input, honestVectors, part === 1, context);
     // Prepare the rule lazily for attack files and `worst-case`, which often never try it. They must not pay for it or
@@ -155,7 +163,7 @@ function forge(input: ForgeInput, context: TaskContext): ValueMap {
       forgeUpdate(attack, {
         ...input,
         dimensions,
-        own: ownParts[part] ?? null,
+        own: own && narrowStatistics(model, ownParts[part]!),
         honest: honestVectors,
         rehearse,
         weights,

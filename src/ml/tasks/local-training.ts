@@ -17,10 +17,16 @@ import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
 import { encodeDataset, featuresPerSample, selectSamples, type Dataset, type Labels } from '../data/dataset.ts';
 import { groupRowsByPerson, rowsOfGroups, type Split } from '../data/splits.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
-import { coordinateMax, isMergeable } from '../merging/merge.ts';
-import { tensorsOf } from '../models/models.ts';
+import { coordinateMax, firstUnmergeable, isMergeable, wideMax } from '../merging/merge.ts';
+import { tensorsOf, type Model } from '../models/models.ts';
 import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
-import { clearRanges, encodeDifference, unitOf, untrainedTensorsOf } from '../models/tensor-kinds.ts';
+import {
+  clearRanges,
+  encodeDifference,
+  isUndeclared,
+  untrainedTensorsOf,
+  wideTensorsOf,
+} from '../models/tensor-kinds.ts';
 import { Answer } from '../strategies/checks.ts';
 import type { BeforeTraining } from '../strategies/definition.ts';
 import type { Hyperparameters } from '../strategies/schedules.ts';
@@ -40,7 +46,6 @@ import { momentsOf, type OptimizerOptions } from '../training/optimizer.ts';
 import { divergedWords } from '../training/public-failures.ts';
 import type { TrainerReport } from '../training/trainer-reports.ts';
 import {
-  limitStatistics,
   sampleOrder,
   samplesOfSteps,
   type LocalTrainingOptions,
@@ -397,18 +402,33 @@ function changeSince({ model }: Input, before: Float32Array, after: Float32Array
     : after.map((value, index) => value - before[index]!);
   // Encoding makes no coordinate larger.
   const isSmall = hasSimd && isMergeable(subtractInto(update, after, before));
-  encodeDifference(untrainedTensorsOf(model), update);
-  if (isSmall || (hasSimd && isMergeable(greatestMagnitudeOf(update)))) return update;
-  const index = update.findIndex((coordinate) => !isMergeable(coordinate));
-  if (index < 0) return update;
-  if (model.name === 'process' && model.plan !== undefined) {
-    const tensor = tensorsOf(model).findLast(({ offset }) => offset <= index)!;
-    const limit = `${coordinateMax / unitOf(tensor)} or more in one round, which no merge accepts`;
-    throw new TaskRefused(`${printable(tensor.name)} moved by ${limit}: scale the data, or lower the learning rate`);
+  const untrained = untrainedTensorsOf(model);
+  encodeDifference(untrained, update);
+  for (const { name, kind, offset, length } of untrained) {
+    if (kind !== 'counter' || after.subarray(offset, offset + length).every(isExactCount)) continue;
+    const remedy = 'give it the kind statistic if it may be rounded, or count in larger units';
+    throw new TaskRefused(
+      `the counter ${printable(name)} has reached 2^24, from where float32 skips counts: ${remedy}`,
+    );
   }
-  throw new TaskRefused(
-    `${divergedWords}: coordinate ${index} of the update is ${update[index]}; lower the learning rate`,
-  );
+
+  if (isSmall || (hasSimd && isMergeable(greatestMagnitudeOf(update)))) return update;
+  const index = firstUnmergeable(update, wideTensorsOf(model));
+  if (index < 0) return update;
+  throw new TaskRefused(`${divergedWords}: ${describeExcess(model, index, after[index]! - before[index]!)}`);
+}
+
+const isExactCount = (count: number): boolean => !(Math.abs(count) >= 16_777_216);
+
+/** Says which tensor has the coordinate `index`, whose change no merge accepts, and what to do. */
+function describeExcess(model: Model, index: number, change: number): string {
+  const tensor = tensorsOf(model).findLast(({ offset }) => offset <= index)!;
+  const moved = `${printable(tensor.name)} moved by ${Number(change.toPrecision(3))} in one round`;
+  const remedy = 'lower the learning rate, or scale the data';
+  if (!Number.isFinite(change)) return `${moved}; ${remedy}`;
+  if (Math.abs(change) >= wideMax) return `${moved}, and no sum holds 2^64 or more; ${remedy}`;
+  const excess = `${moved}, and a weight must move by less than ${coordinateMax}`;
+  return `${excess}; ${isUndeclared(tensor) ? 'if it is a statistic, give it the kind statistic' : remedy}`;
 }
 
 function updateByStrategy(
@@ -427,8 +447,8 @@ function updateByStrategy(
   // The server adds the update to the shared values, from which a worker's personal ones have moved away.
   const shared = readVector(input.model, input.weights, 'weights', context);
   const after = trained.weights.slice();
-  if (strategy.averagePersonal) limitStatistics(tensorsOf(input.model), shared, after);
-  else for (const { offset, length } of personal) after.set(shared.subarray(offset, offset + length), offset);
+  const withheld = strategy.averagePersonal ? [] : personal;
+  for (const { offset, length } of withheld) after.set(shared.subarray(offset, offset + length), offset);
   const { sent, state } = afterTraining(
     strategy,
     input,

@@ -17,16 +17,15 @@ import {
   applySum,
   faultOfDelta,
   isMergeable,
-  meanOf,
   requireMergeable,
-  sumUpdates,
   UpdateRefused,
   type DeltaFault,
   type PartialSum,
   type WeightedUpdate,
 } from '../merging/merge.ts';
+import { meanUpdateOf, sumLengthOf, sumWhole } from '../merging/wide-sums.ts';
 import { parameterCount, type Model } from '../models/models.ts';
-import { applyUpdate, settleModel } from '../models/tensor-kinds.ts';
+import { applyUpdate, settleModel, wideTensorsOf } from '../models/tensor-kinds.ts';
 import { refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
 import { noteBytesOf, takesEachUpdate } from '../strategies/strategy.ts';
 import { kernelsRunHere } from '../training/kernel-memory.ts';
@@ -36,7 +35,7 @@ import { stepByProcess } from './process-step.ts';
 import { aggregateByRule, aggregateReports, workOfRule, type RuleInput } from './rule-merging.ts';
 import { lastAggregateOf, stepServer, type NextModel, type StepInput } from './server-step.ts';
 import { joinState, splitState } from './stored-memory.ts';
-import { readSum, readVector, writeSum } from './task-blobs.ts';
+import { layoutOf, readSum, readVector, writeSum, type SumShape } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { ApplySumInput, MergeInput, MergeSumsInput, UpdatesInput } from './task-inputs.ts';
 
@@ -65,11 +64,11 @@ const operations = {
 
 type Shape = Pick<StepInput, 'model' | 'strategy'>;
 
-/** The length of an update, and of a sum of updates. */
+/** The length of an update. */
 export const lengthOf = ({ model, strategy }: Shape): number => parameterCount(model) * (strategy?.updateVectors ?? 1);
 
 /** A sum has no tensors: it is read as one flat vector. */
-const flat = (shape: Shape): Model => ({ name: 'bowl', dimensions: lengthOf(shape) });
+const flat = (shape: SumShape): Model => ({ name: 'bowl', dimensions: sumLengthOf(layoutOf(shape)) });
 
 const workOfStep = ({ model, strategy }: Shape): number =>
   parameterCount(model) * (operations.apply + operations.state * (strategy?.stateVectors ?? 0));
@@ -103,12 +102,16 @@ function readSome(input: WithUpdates, context: TaskContext): { read: WeightedUpd
 const hasSimd = kernelsRunHere();
 
 /** Which updates may be merged and which may not, each in the order given. */
-function inspectUpdates(updates: readonly WeightedUpdate[]): { fit: WeightedUpdate[]; refused: RefusedUpdate[] } {
+function inspectUpdates(
+  updates: readonly WeightedUpdate[],
+  model: Model,
+): { fit: WeightedUpdate[]; refused: RefusedUpdate[] } {
+  const wide = wideTensorsOf(model);
   const fit: WeightedUpdate[] = [];
   const refused: RefusedUpdate[] = [];
   for (const update of updates) {
     const isFit = isChunked(update.delta.length) && hasSimd && isMergeable(greatestMagnitudeOf(update.delta));
-    const reason = isFit ? undefined : faultOfDelta(update.delta);
+    const reason = isFit ? undefined : faultOfDelta(update.delta, wide);
     if (reason === undefined) fit.push(update);
     else refused.push({ worker: update.worker, reason });
   }
@@ -127,7 +130,7 @@ function sumOfFit(
   const write = (fit: readonly WeightedUpdate[]): WrittenSum | undefined => {
     if (fit.length === 0) return undefined;
     if (isChunked(lengthOf(input))) return writeSumOfUpdates(fit, input, context);
-    const sum = sumUpdates(fit, lengthOf(input), input.samplesUnit);
+    const sum = sumWhole(fit, layoutOf(input));
     const fingerprint = fingerprintOf(sum.sums, input.seed, input.round);
     return { sum: writeSum(sum, context), samples: sum.samples, fingerprint };
   };
@@ -135,7 +138,7 @@ function sumOfFit(
     return { fit: updates, refused: [], written: write(updates) };
   } catch (error) {
     if (!(error instanceof UpdateRefused)) throw error;
-    const { fit, refused } = inspectUpdates(updates);
+    const { fit, refused } = inspectUpdates(updates, input.model);
     return { fit, refused, written: write(fit) };
   }
 }
@@ -145,9 +148,11 @@ const isAppliedInChunks = (input: Shape): boolean => input.strategy === undefine
 
 /** The model after the mean update of a sum. */
 export function applyMean(input: StepInput, sum: PartialSum, context: TaskContext): NextModel {
-  if (input.strategy !== undefined) return stepServer(input.strategy, input, meanOf(sum), sum.samples, context);
+  const mean = (): Float64Array => meanUpdateOf(sum, layoutOf({ ...input, samplesUnit: sum.samplesUnit }));
+  if (input.strategy !== undefined) return stepServer(input.strategy, input, mean(), sum.samples, context);
   const before = readVector(input.model, input.weights, 'weights', context);
-  const after = settleModel(input.model, before, applySum(before, sum), () => meanOf(sum));
+  const plain = { ...sum, sums: sum.sums.subarray(0, before.length) };
+  const after = settleModel(input.model, before, applySum(before, plain), mean);
   return { weights: context.write(bytesOfFloats(after)) };
 }
 
@@ -183,7 +188,7 @@ function stepByRule(
   const ruleInput = { ...input, before: null, lastAggregate: lastAggregateOf(strategy, input, context) };
   aggregate.set(aggregateByRule(rule, ruleInput, changes, context));
   if (strategy.updateVectors === 2) {
-    for (const update of updates) requireMergeable(update);
+    for (const update of updates) requireMergeable(update, wideTensorsOf(model));
     aggregate.set(
       aggregateReports(
         rule,
@@ -224,11 +229,11 @@ export const mergeTask = defineLearningTask({
       ...(noteBytesOf(input.strategy) > 0 && { note: context.read(update).subarray(4 * lengthOf(input)) }),
     }));
     if (takesEachUpdate(input.strategy)) {
-      for (const update of updates) requireMergeable(update);
+      for (const update of updates) requireMergeable(update, wideTensorsOf(input.model));
       return stepByProcess(input, updates, context);
     }
     if (rule.name === 'mean' && isAppliedInChunks(input)) return { weights: applyUpdates(updates, input, context) };
-    if (rule.name === 'mean') return applyMean(input, sumUpdates(updates, lengthOf(input), input.samplesUnit), context);
+    if (rule.name === 'mean') return applyMean(input, sumWhole(updates, layoutOf(input)), context);
     return applyRule(rule, input, updates, context);
   },
 });
@@ -260,7 +265,7 @@ export const inspectUpdatesTask = defineLearningTask({
   work: (input) => operations.inspect * lengthOf(input) * input.updates.length + workOfReading(input),
   run(input, context) {
     const { read, unreadable } = readSome(input, context);
-    const { fit, refused } = inspectUpdates(read);
+    const { fit, refused } = inspectUpdates(read, input.model);
     return { counted: fit.map(({ worker }) => worker), refused: [...unreadable, ...refused] };
   },
 });
@@ -280,7 +285,7 @@ export const mergeSumsTask = defineLearningTask({
       return { ...merged, total: sum };
     }
     // Two vectors serve any number of parts.
-    const room = new Float64Array(lengthOf(input));
+    const room = new Float64Array(sumLengthOf(layoutOf(input)));
     let total: PartialSum = { sums: new Float64Array(room.length), samples: 0 };
     for (const { member, sum, samples } of input.parts) {
       total = addInPlace(

@@ -9,7 +9,7 @@ import { moduleOf } from '../../kernel/user-code/modules.ts';
 import { faultOfDelta, requireMergeable, type WeightedUpdate } from '../merging/merge.ts';
 import { forwardOperations, parameterCount, type Model } from '../models/models.ts';
 import { evaluateQuadratic } from '../models/quadratic.ts';
-import { applyUpdate, clearRanges, isNeverSent, untrainedTensorsOf } from '../models/tensor-kinds.ts';
+import { applyUpdate, clearRanges, isNeverSent, untrainedTensorsOf, wideTensorsOf } from '../models/tensor-kinds.ts';
 import { aggregateUpdates, fitRule, hasBuckets, type RobustRule, type RuleAids } from '../rules/aggregation-rule.ts';
 import { runOwnRule } from '../rules/own-rule.ts';
 import type { RootTraining } from '../rules/root-training.ts';
@@ -17,7 +17,7 @@ import { copyMemory, isEmptyMemory, type RuleMemory } from '../rules/rule-memory
 import { aggregationWork } from '../rules/rule-work.ts';
 import { makeScore, refuseScore, type Score } from '../rules/server-score.ts';
 import { trimmedMean } from '../rules/trimmed-mean.ts';
-import { aggregateBeside, scalesUpdates, unmovedRanges, withoutRanges } from '../rules/untrained-tensors.ts';
+import { aggregateBeside, unmovedRanges, usesNorms, withoutRanges } from '../rules/untrained-tensors.ts';
 import { hyperparametersOf } from '../strategies/schedules.ts';
 import { personalTensorsOf, type Strategy } from '../strategies/strategy.ts';
 import { streamOf, type Stream } from '../streams.ts';
@@ -89,7 +89,8 @@ export function aggregateByRule(
   updates: readonly WeightedUpdate[],
   context: TaskContext,
 ): Float32Array {
-  for (const update of updates) requireMergeable(update);
+  const wide = wideTensorsOf(input.model);
+  for (const update of updates) requireMergeable(update, wide);
   return ruleOfRound(rule, input, context, 'committee')(updates);
 }
 
@@ -121,7 +122,7 @@ export function ruleOfRound(
   const before = input.before === null ? undefined : readVector(model, input.before, 'weights before', context);
   const lastAggregate = input.lastAggregate ?? before?.map((earlier, index) => weights[index]! - earlier);
   const untrained = untrainedTensorsOf(model);
-  const hidden = untrained.filter((tensor) => scalesUpdates(rule) || isNeverSent(tensor) || tensor.kind === 'counter');
+  const hidden = untrained.filter((tensor) => usesNorms(rule) || isNeverSent(tensor) || tensor.kind === 'counter');
   const root = rule.name === 'fltrust' ? rootUpdateOf(rule, input, weights, context) : undefined;
   const score = rule.name === 'file' ? prepareScore(rule, model, weights, lasting) : undefined;
   const key = numberedKey(childKey(childKey(seedKey(rule.seed ?? 0, 0), 'aggregate'), user), round);
@@ -132,15 +133,21 @@ export function ruleOfRound(
       rule.name !== 'file' || score === undefined
         ? undefined
         : (vectors) =>
-            runOwnRule(rule.file, moduleOf(rule.module), vectors, {
-              ...past,
-              weights,
-              score,
-              byzantine,
-              options: rule.options,
-              random: stream,
-              senders: hasBuckets(rule) ? [] : updates.map(({ worker, samples }) => ({ worker, samples })),
-            });
+            runOwnRule(
+              rule.file,
+              moduleOf(rule.module),
+              vectors,
+              {
+                ...past,
+                weights,
+                score,
+                byzantine,
+                options: rule.options,
+                random: stream,
+                senders: hasBuckets(rule) ? [] : updates.map(({ worker, samples }) => ({ worker, samples })),
+              },
+              wideTensorsOf(model),
+            );
     const aids = { stream, root, own, trusted: trusted < 0 ? undefined : trusted };
     const deltas = updates.map(({ delta }) => delta);
     const centre = past.lastAggregate && withoutRanges(past.lastAggregate, hidden);

@@ -10,7 +10,16 @@ import { decodeDataset, featuresPerSample, type Dataset } from '../data/dataset.
 import { floatsOfBytes } from '../floats.ts';
 import { isReachable, type PartialSum } from '../merging/merge.ts';
 import { packSum, PackedSumRefused, unpackSum } from '../merging/packed-sums.ts';
-import { inputsOf, parameterCount, type DataModel, type Model, type StatisticsModel } from '../models/models.ts';
+import type { SumLayout } from '../merging/wide-sums.ts';
+import {
+  inputsOf,
+  parameterCount,
+  type DataModel,
+  type Model,
+  type PlacedTensor,
+  type StatisticsModel,
+} from '../models/models.ts';
+import { wideTensorsOf } from '../models/tensor-kinds.ts';
 
 /** The float32 vector of a blob, which must have one number for each parameter of the model. */
 export function readVector(model: Model, ref: BlobRef, what: string, context: TaskContext): Float32Array {
@@ -42,6 +51,21 @@ export function readDataset(
   }
   if (dataset.labels.length === 0) throw new TaskRefused(`${what}: there is no sample in it`);
   return dataset;
+}
+
+/** The fields of a task's input that decide the layout of its sums. */
+export interface SumShape {
+  readonly model: Model;
+  readonly strategy?: { readonly updateVectors: number };
+  readonly samplesUnit?: number | undefined;
+}
+
+interface ModelLayout extends SumLayout {
+  readonly wide: readonly PlacedTensor[];
+}
+
+export function layoutOf({ model, strategy, samplesUnit }: SumShape): ModelLayout {
+  return { length: parameterCount(model) * (strategy?.updateVectors ?? 1), wide: wideTensorsOf(model), samplesUnit };
 }
 
 /** Reads a packed sum, and checks that it has the claimed sample count and that valid updates could add up to it. */

@@ -32,9 +32,6 @@ export function takeSharedStep(
     options.optimizer === 'nesterov'
       ? stepNesterov(before, gradient, options)
       : stepOptimizer(before, gradient, options);
-  for (const { offset, length } of statistics) {
-    for (let at = offset; at < offset + length; at += 1) after.weights[at] = before.weights[at]! + update[at]!;
-  }
   settleTensors(tensors, before.weights, after.weights, update);
   return after;
 }

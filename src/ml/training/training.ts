@@ -10,10 +10,8 @@
 import { assertInteger } from '../../kernel/assert.ts';
 import { childKey, numberedKey, seedKey, type DrawKey } from '../../kernel/draws.ts';
 import type { Dataset } from '../data/dataset.ts';
-import { coordinateMax } from '../merging/merge.ts';
 import type { PlacedTensor } from '../models/models.ts';
 import type { Network } from '../models/network.ts';
-import { unitOf } from '../models/tensor-kinds.ts';
 import { permutation, streamOf, type Stream } from '../streams.ts';
 import type { Attachments } from './attachments.ts';
 import type { DescentOptions } from './descent.ts';
@@ -97,23 +95,9 @@ export function trainLoaded(
       return loss;
     });
     const weights = loaded.memory.floatsAt(loaded.parameters, start.length).slice();
-    limitStatistics(tensors, start, weights);
     return { ...result, weights, ...move.carried() };
   } finally {
     loaded.memory.free();
-  }
-}
-
-/**
- * Clamps the change of running statistics to what a merge accepts. A variance may validly change more, and then takes
- * several rounds.
- */
-export function limitStatistics(tensors: readonly PlacedTensor[], start: Float32Array, weights: Float32Array): void {
-  const reach = coordinateMax - 1;
-  for (const { offset, length } of tensors.filter((tensor) => tensor.trainable === false && unitOf(tensor) === 1)) {
-    for (let at = offset; at < offset + length; at += 1) {
-      weights[at] = Math.max(start[at]! - reach, Math.min(start[at]! + reach, weights[at]!));
-    }
   }
 }
 

@@ -8,17 +8,19 @@ import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { Compression } from '../../ml/compression/compression.ts';
 import {
   coordinateMax,
-  isMergeable,
+  firstUnmergeable,
   samplesUnitFor,
-  sumUpdates,
   type PartialSum,
   type WeightedUpdate,
 } from '../../ml/merging/merge.ts';
+import { sumWhole } from '../../ml/merging/wide-sums.ts';
 import { Model, parameterCount, tensorsOf } from '../../ml/models/models.ts';
+import { wideTensorsOf } from '../../ml/models/tensor-kinds.ts';
 import { refusalOf } from '../../ml/rules/aggregation-rule.ts';
 import { operationsOfCoding, readUpdate, updateBytes, updateOrFault } from '../../ml/tasks/compressed-updates.ts';
 import { applyMean, applyRule } from '../../ml/tasks/merging-tasks.ts';
 import { workOfRule } from '../../ml/tasks/rule-merging.ts';
+import { layoutOf } from '../../ml/tasks/task-blobs.ts';
 import { defineLearningTask } from '../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, Round } from '../../ml/tasks/task-inputs.ts';
 import { bufferMax } from './options.ts';
@@ -42,7 +44,7 @@ export const checkUpdateTask = defineLearningTask({
     }
     const update = updateOrFault(input, input.update, 'update', context);
     if (typeof update === 'string') return { reason: 'badValues', words: `it cannot be decompressed: ${update}` };
-    const index = update.findIndex((coordinate) => !isMergeable(coordinate));
+    const index = firstUnmergeable(update, wideTensorsOf(input.model));
     if (index < 0) return null;
     return {
       reason: 'badValues',
@@ -116,7 +118,7 @@ function weighUpdateByStaleness(
 /** The sum of a buffer's updates, each times its count of rows. */
 function sumBuffer({ model }: BufferInput, updates: readonly WeightedUpdate[]): PartialSum {
   const unit = samplesUnitFor(updates.reduce((sum, { samples }) => sum + samples, 0));
-  return sumUpdates(updates, parameterCount(model), unit === 1 ? undefined : unit);
+  return sumWhole(updates, layoutOf({ model, samplesUnit: unit === 1 ? undefined : unit }));
 }
 
 /**

@@ -12,8 +12,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { counted, groupDigits } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import type { Model } from '../../ml/models/models.ts';
-import { isNeverSent, isStatistic, untrainedTensorsOf } from '../../ml/models/tensor-kinds.ts';
-import { scalesUpdates } from '../../ml/rules/untrained-tensors.ts';
+import { isNeverSent, untrainedTensorsOf } from '../../ml/models/tensor-kinds.ts';
 import { localStepsMax } from '../../ml/tasks/task-inputs.ts';
 import { momentsOf } from '../../ml/training/optimizer.ts';
 import { sparsityAdvice } from '../learning/compression-options.ts';
@@ -122,8 +121,7 @@ export type SwarmOptions = Omit<LearnerOptions<typeof Words.Type>, 'byzantine'> 
 function withUntrained(settings: AllReduceSettings, model: Model): AllReduceSettings {
   const { compression, rule } = settings;
   const tensors = untrainedTensorsOf(model);
-  const isRuleUnfit = rule.name !== 'mean' && (scalesUpdates(rule) || !tensors.every(isStatistic));
-  if (tensors.length === 0 || (compression === null && !isRuleUnfit)) return settings;
+  if (tensors.length === 0 || (compression === null && rule.name === 'mean')) return settings;
   const untrained = tensors.map((tensor) => ({
     offset: tensor.offset,
     length: tensor.length,

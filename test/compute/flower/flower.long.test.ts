@@ -43,10 +43,11 @@ test('the scenario of the manual runs a project, with a variance of hundreds and
   ).toEqual([1, 2, 3, 4]);
 });
 
-test('a variance that moves too far for the mean is refused by name, and a Flower strategy takes it', async () => {
+test('a variance that moves far is averaged as in Flower, by the mean and by a Flower strategy', async () => {
   const trainerConfig = { spread: 1e6 };
   const project = new FlowerProject({ trainer: adaptive.trainer, trainerConfig }).withPyproject('messages');
-  expect((await project.run()).stderr).toContain('norm.running_var moved by 1024 or more');
+  await project.pass();
+  expect(project.differenceFromFlower('farSpread', named)).toBeLessThan(1e-5);
   await project.pass('--set', 'training.strategy=flower:FedAvg');
   expect(project.differenceFromFlower('farSpread', named)).toBeLessThan(1e-5);
 });

@@ -13,6 +13,9 @@ import { pooledStatistics, computeStatistics } from '../../../src/protocols/lear
 import { randomBytes, randomFraction } from '../../support/random.ts';
 import { contextOf, makeStore } from '../federation.ts';
 
+const encodeOnce = (update: Float32Array): Float64Array =>
+  encodeWeighted(update, 1, { length: update.length, wide: [], samplesUnit: 1 });
+
 export const usual: Minimums = { personsMin: 10, groupMin: 3 };
 export const unguarded: Minimums = { personsMin: 1, groupMin: 1 };
 
@@ -75,7 +78,7 @@ function contributionOf(model: StatisticsModel, site: Uint8Array, weights: BlobR
   const result = privacy
     ? trainPrivatelyTask.run({ ...input, privacy: noise } as Value, context)
     : trainTask.run(input as Value, context);
-  return encodeWeighted(floatsOfBytes(store.get((result as { update: BlobRef }).update)), 1, 1);
+  return encodeOnce(floatsOfBytes(store.get((result as { update: BlobRef }).update)));
 }
 
 /** The sums after one more round. */
@@ -111,6 +114,6 @@ export const pooled = (job: Job, privacy?: object) =>
 /** What the job's first site sends if the coordinator makes up the result of the first round. */
 export function answerToForged({ model, sites }: Job, forged: Sums): Sums {
   const vectorOf = (integers: Float64Array): Float32Array => addTotal(model, zerosOf(model), integers);
-  const weights = store.put(bytesOfFloats(vectorOf(encodeWeighted(updateOf(model, forged), 1, 1))));
+  const weights = store.put(bytesOfFloats(vectorOf(encodeOnce(updateOf(model, forged)))));
   return sumsIn(model, vectorOf(contributionOf(model, sites[0]!, weights)));
 }

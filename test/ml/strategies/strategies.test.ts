@@ -222,10 +222,13 @@ describe('a model with batch normalisation', () => {
     expect(tensorIn(moved, '1.running_var')).toEqual([22, 22, 22, 22]);
   });
 
-  test('sends personal statistics that are far from their average in steps that a merge accepts', () => {
+  test('sends personal statistics that are far from their average in one step', () => {
     const rounds = new Rounds({ ...words, strategy: 'fedbn', averagePersonal: true });
     rounds.kept.set(0, { personal: rounds.write([0, 0, 500, 1].flatMap((value) => [value, value, value, value])) });
-    expect(tensorIn(rounds, '1.running_var', rounds.train(0).update)).toEqual([63, 63, 63, 63]);
+    const { update, kept } = rounds.train(0);
+    const own = [...rounds.read(kept!.personal!)].slice(8, 12);
+    expect(Math.min(...own)).toBeGreaterThan(400);
+    expect(tensorIn(rounds, '1.running_var', update)).toEqual(own.map((variance) => Math.fround(variance - 1)));
   });
 
   test('has its running statistics averaged under a server optimiser', () => {

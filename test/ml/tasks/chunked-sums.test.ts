@@ -5,8 +5,8 @@ import type { TaskDefinition } from '../../../src/kernel/node/tasks.ts';
 import { BlobStore, type BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
 import { fingerprintOf } from '../../../src/ml/merging/fingerprint.ts';
-import { sumUpdates } from '../../../src/ml/merging/merge.ts';
 import { packSum } from '../../../src/ml/merging/packed-sums.ts';
+import { sumLengthOf, sumWhole } from '../../../src/ml/merging/wide-sums.ts';
 import { parameterCount } from '../../../src/ml/models/models.ts';
 import { chunkCoordinates, isChunked } from '../../../src/ml/tasks/chunked-sums.ts';
 import {
@@ -17,6 +17,7 @@ import {
   mergeTask,
   sumUpdatesTask,
 } from '../../../src/ml/tasks/merging-tasks.ts';
+import { layoutOf } from '../../../src/ml/tasks/task-blobs.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 
 /** Every tensor crosses the end of a chunk. */
@@ -38,7 +39,9 @@ const weights = blobs.put(bytesOfFloats(vector(3)));
 const updates = [6, 10, 14].map((samples) => ({
   worker: `worker-${10 + samples}`,
   samples,
-  delta: vector(samples).fill(0, 0, shape[0]),
+  delta: vector(samples)
+    .fill(0, 0, shape[0])
+    .fill(1e10 / samples, 3 * shape[0] - 30, 3 * shape[0]),
 }));
 
 const named = (some: typeof updates): ValueMap[] =>
@@ -53,7 +56,7 @@ describe('sums in chunks', () => {
   it.each([undefined, 4])('equal whole sums, with the unit %s', (samplesUnit) => {
     expect(isChunked(length)).toBe(true);
     const unit: ValueMap = samplesUnit === undefined ? {} : { samplesUnit };
-    const { sums, samples } = sumUpdates(updates, length, samplesUnit);
+    const { sums, samples } = sumWhole(updates, layoutOf({ model, samplesUnit }));
     const total = blobs.put(packSum({ sums, samples: samplesUnit === undefined ? samples : 1 }));
     const whole = applyMean(
       { model, weights },
@@ -83,7 +86,7 @@ describe('sums in chunks', () => {
 
   it('refuse a total that only its end shows to be wrong', () => {
     const endingIn = (last: number): Uint8Array =>
-      packSum({ sums: new Float64Array(length).fill(last, -1), samples: 2 });
+      packSum({ sums: new Float64Array(sumLengthOf(layoutOf({ model }))).fill(last, -1), samples: 2 });
     const refusalOf = (total: BlobRef): unknown => run(applySumTask, { total, samples: 2 })['refused'];
     expect(refusalOf(blobs.put(endingIn(1)))).toBeUndefined();
     expect(refusalOf(blobs.put(endingIn(1e15)))).toBe('total: no updates of 2 samples add up to it');

@@ -35,7 +35,7 @@ import { zeroUpdateTask } from '../../../protocols/learning/private-training/tas
 import { checkSum, maskUpdate, describeActRefusal } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { answerSumRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { SumPlace } from '../../../protocols/learning/secure-sum/messages.ts';
-import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
+import { maskedLengthOf, sumLayoutOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
@@ -263,15 +263,20 @@ function askVaultToMask(step: WorkerStep): void {
   const { update, samples, basis = basisOf(step.state) } = present(trained, 'the result of a training');
   const { model, privacy = null } = options;
   const unreleased = privacy?.mechanism === 'dp-fedavg' ? unreleasedRangesOf(model) : [];
+  const { length, wide } = sumLayoutOf(options);
   const input = {
     ...basis,
     update,
     samples,
+    layout: {
+      length,
+      wide: wide.map((range) => ({ offset: range.offset, length: range.length })),
+      ...unitField(options),
+    },
     privacy,
     ...(unreleased.length > 0 && { unreleased }),
     // A site with its own limit on ε adds all of the noise itself, and does not rely on other workers' noise.
     ...(typeof epsilonMax === 'number' && { addsWholeNoise: true }),
-    ...unitField(options),
   };
   step.vault('mask', maskUpdate.call(input));
 }

@@ -13,7 +13,7 @@ import {
   type ReplyBody,
   type RequestError,
 } from '../../../protocols/peers/requests/messages.ts';
-import { parametersOf, trainingLimits } from '../../../protocols/peers/training/rules.ts';
+import { trainingLimits } from '../../../protocols/peers/training/rules.ts';
 import {
   inspectTask,
   nextModelTask,
@@ -103,12 +103,7 @@ const contributed = continuation('contributed', (node, asked: Asked, reply: Cont
   if (node.state.attempt !== asked.attempt) return resume(node, asked.next, reply);
   if (isError(reply)) return leaveOut(node, asked, reply);
   const { update } = reply;
-  computeThen(
-    node,
-    inspectTask,
-    { update, parameters: parametersOf(node.state.training!.settings) },
-    inspected({ ...asked, update }),
-  );
+  computeThen(node, inspectTask, { update, settings: node.state.training!.settings }, inspected({ ...asked, update }));
 });
 
 const inspected = continuation(

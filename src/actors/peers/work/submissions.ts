@@ -84,7 +84,7 @@ export function receiveUpdate(node: WorkNode, message: SubmitUpdate, from: PeerN
   computeThen(
     node,
     inspectTask,
-    { update, parameters },
+    { update, settings: training.settings },
     inspected({ submitter, samples, update, training: training.id }),
   );
 }

@@ -4,12 +4,12 @@
  * Weights, gradients and the optimiser's state stay on the device, and are read back once, at the end.
  */
 import type { Dataset } from '../../../ml/data/dataset.ts';
-import { forwardOperations, tensorsOf } from '../../../ml/models/models.ts';
+import { forwardOperations } from '../../../ml/models/models.ts';
 import { passOver, type PassResult } from '../../../ml/training/evaluation.ts';
 import { floatBytes } from '../../../ml/training/kernel-memory.ts';
 import { defaultLoss } from '../../../ml/training/losses.ts';
 import { momentsOf } from '../../../ml/training/optimizer.ts';
-import { limitStatistics, type LocalTrainingOptions, type LocalTrainingResult } from '../../../ml/training/training.ts';
+import { type LocalTrainingOptions, type LocalTrainingResult } from '../../../ml/training/training.ts';
 import { bufferNames, workgroupsOf, type BufferName } from '../../../ml/webgpu/kernel.ts';
 import { floatsPerLoss, planStep, type DeviceModel, type StepPlan } from '../../../ml/webgpu/step-plan.ts';
 import { recordWordsOf, stepRecords } from '../../../ml/webgpu/step-records.ts';
@@ -69,7 +69,6 @@ export async function trainOnDevice(
     await runSteps(device, plan, buffers, data, options);
     const weights = await device.read(buffers.weights);
     const losses = await device.read(buffers.losses);
-    limitStatistics(tensorsOf(model), start, weights);
     const result = { ...lastEpochOf(data, losses), steps, weights };
     if (carried === undefined) return result;
     const joined = await device.read(buffers.moments);

@@ -16,14 +16,15 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
-import { parameterCount, type Model } from '../../../ml/models/models.ts';
+import type { Model } from '../../../ml/models/models.ts';
 import { leastSufficientNoise, noiseFor } from '../../../ml/privacy/accountant.ts';
 import { clipRange, countShareOf } from '../../../ml/privacy/adaptive-clipping.ts';
-import { contributionLength } from '../../../ml/privacy/contribution.ts';
+import { contributionLengthOf } from '../../../ml/privacy/contribution.ts';
 import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import type { Schedule } from '../../../ml/strategies/schedules.ts';
+import { layoutOf } from '../../../ml/tasks/task-blobs.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { consentColumnsAbout, RawConsentColumns } from '../../data-sets/words.ts';
 import {
@@ -564,7 +565,10 @@ function prepareSums(
     refuse('a rule sees only sums of groups, and no single worker: remove this key', 'trustedWorker');
   }
   const given = raw.secureAggregation ?? Schema.decodeUnknownSync(RawSecureSumOptions)({});
-  const length = contributionLength(vectors * parameterCount(model));
+  const length = contributionLengthOf(
+    layoutOf({ model, strategy: { updateVectors: vectors } }),
+    raw.privacy?.mechanism,
+  );
   if (given.threshold === 'present') {
     if (raw.privacy?.mechanism === 'dp-fedavg') {
       refuse(

@@ -9,15 +9,16 @@ import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../ker
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { addSums, mergeableMean, type PartialSum, type WeightedUpdate } from '../../../ml/merging/merge.ts';
+import { meanUpdateOf } from '../../../ml/merging/wide-sums.ts';
 import { forwardOperations, parameterCount, type Model } from '../../../ml/models/models.ts';
 import { clearRanges, unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
-import { contributionLength, decodeClipped, decodeWeighted } from '../../../ml/privacy/contribution.ts';
+import { contributionLengthOf, decodeClipped, decodeWeighted } from '../../../ml/privacy/contribution.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { addTotal } from '../../../ml/statistics/tallies.ts';
 import { applyMean, applyRule, lengthOf } from '../../../ml/tasks/merging-tasks.ts';
 import { workOfRule } from '../../../ml/tasks/rule-merging.ts';
-import { readVector } from '../../../ml/tasks/task-blobs.ts';
+import { layoutOf, readVector } from '../../../ml/tasks/task-blobs.ts';
 import { defineLearningTask } from '../../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, TrainInput } from '../../../ml/tasks/task-inputs.ts';
 import { samplesOf } from '../../../ml/tasks/training-tasks.ts';
@@ -124,13 +125,13 @@ function readTotal(
   total: BlobRef,
   context: TaskContext,
 ): { sum: PartialSum; unclipped: number | null } {
-  const bytes = wordBytes * contributionLength(lengthOf(input));
+  const { clipping } = input;
+  const bytes = wordBytes * contributionLengthOf(layoutOf(input), clipping && 'dp-fedavg');
   if (total.bytes !== bytes) {
     throw new TaskRefused(`a total has ${total.bytes} bytes, but one of this model has ${bytes}`);
   }
   const integers = new Float64Array(new Uint8Array(context.read(total)).buffer);
   if (!integers.every(Number.isSafeInteger)) throw new TaskRefused('a total holds numbers that are no integers');
-  const { clipping } = input;
   if (clipping === undefined) return { sum: decodeWeighted(integers, input.samplesUnit), unclipped: null };
   // The unreleased coordinates hold only noise.
   return decodeClipped(clearRanges(integers, unreleasedRangesOf(input.model)), clipping, clipping.expected);
@@ -157,10 +158,11 @@ export const mergeTotalsTask = defineLearningTask({
       const before = readVector(input.model, input.weights, 'sums', context);
       return { weights: context.write(bytesOfFloats(addTotal(input.model, before, sums.reduce(addSums).sums))) };
     }
+    const layout = layoutOf(input);
     const asUpdate = (sum: PartialSum, index: number): WeightedUpdate => ({
       worker: makeNodeId('group', index),
       samples: sum.samples,
-      delta: mergeableMean(sum),
+      delta: mergeableMean(meanUpdateOf(sum, layout), layout.wide),
     });
     const next =
       rule.name === 'mean'

@@ -19,10 +19,16 @@ import {
 import { groupRowsByPerson } from '../../../ml/data/splits.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
 import { UpdateRefused } from '../../../ml/merging/merge.ts';
+import type { SumLayout } from '../../../ml/merging/wide-sums.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { clearRanges, type Range } from '../../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
-import { encodeClipped, encodeWeighted, noiseDeviation } from '../../../ml/privacy/contribution.ts';
+import {
+  contributionLengthOf,
+  encodeClipped,
+  encodeWeighted,
+  noiseDeviation,
+} from '../../../ml/privacy/contribution.ts';
 import { addDiscreteGaussian } from '../../../ml/privacy/samplers.ts';
 import { epsilonOf } from '../../personal-data/budget.ts';
 import { grantConsent } from '../../personal-data/consent.ts';
@@ -308,7 +314,7 @@ function noisyContribution(
 type Masking = TrainingBasis & {
   readonly update: BlobRef;
   readonly samples: number;
-  readonly samplesUnit?: number;
+  readonly layout: Pick<SumLayout, 'length' | 'wide'> & { readonly samplesUnit?: number };
   readonly privacy: PrivacyOptions | null;
   /** Under DP-FedAvg: coordinates that count as 0, and so take nothing of the clipping norm. */
   readonly unreleased?: readonly Range[];
@@ -318,9 +324,11 @@ type Masking = TrainingBasis & {
 
 /** Under DP-FedAvg, the fewest honest workers that any unmasked sum can have add the whole noise together. */
 export const maskUpdate = defineAct('privacy/mask-update', (input: Masking, vault): BlobRef => {
-  const { round, update, samples, privacy, unreleased = [] } = input;
+  const { round, update, samples, layout, privacy, unreleased = [] } = input;
   const { sum, group } = requireSumOfBasis(input, vault);
-  if (update.bytes !== 4 * (sum.length - 1)) throw new ActRefused('unfitUpdate');
+  // A sum that was open during an upgrade may have another length. The worker then takes part in the next one.
+  if (sum.length !== contributionLengthOf(layout, privacy?.mechanism)) throw new ActRefused('unknownSum');
+  if (update.bytes !== 4 * layout.length) throw new ActRefused('unfitUpdate');
   const delta = floatsOfBytes(vault.blobs.read(update));
   const contribution = refusing('unfitUpdate', () =>
     privacy?.mechanism === 'dp-fedavg'
@@ -331,7 +339,7 @@ export const maskUpdate = defineAct('privacy/mask-update', (input: Masking, vaul
           input.addsWholeNoise === true ? 1 : group.threshold - group.colluders,
           vault,
         )
-      : encodeWeighted(delta, samples, input.samplesUnit),
+      : encodeWeighted(delta, samples, layout),
   );
   return maskVector(vault, round, wordsOfIntegers(contribution));
 });

@@ -5,22 +5,26 @@ import type { LargestBlob } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { packedSumBytesMax } from '../../../ml/merging/packed-sums.ts';
+import { sumLengthOf, type SumLayout } from '../../../ml/merging/wide-sums.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
-import { contributionLength } from '../../../ml/privacy/contribution.ts';
+import { contributionLengthOf } from '../../../ml/privacy/contribution.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { storedMemoryBytesMax } from '../../../ml/tasks/stored-memory.ts';
+import { layoutOf } from '../../../ml/tasks/task-blobs.ts';
 import { broadcastBytesMax, stateBytesMax } from '../../../ml/training/attachments.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
 import { largestBodyOf, tablesBytesMax } from '../secure-sum/options.ts';
 import { wordBytes } from '../secure-sum/words.ts';
 import type { CompressionOptions } from './compression.ts';
 import type { LearningOptions } from './learning.ts';
-import { vectorsOfUpdate, type StrategyOptions } from './strategy.ts';
+import type { SiteOptions } from './site-options.ts';
+import { updateFields, vectorsOfUpdate, type StrategyOptions } from './strategy.ts';
 
 type Learned = Pick<LearningOptions, 'model' | 'train'> &
   StrategyOptions &
   CompressionOptions &
-  Pick<PrivateOptions, 'secureAggregation'> & { readonly aggregate?: AggregationRule };
+  SiteOptions &
+  Pick<PrivateOptions, 'secureAggregation' | 'privacy'> & { readonly aggregate?: AggregationRule };
 
 /** Falls back to the global limit: a role may use these messages without a `training` section. */
 const boundBy =
@@ -36,8 +40,12 @@ const numbersOfUpdate = (learned: Learned): number => vectorsOfUpdate(learned) *
 const processBroadcastBytes = ({ model, strategy }: Learned): number =>
   strategy?.process === undefined ? 0 : broadcastBytesMax(parameterCount(model));
 
+export const sumLayoutOf = (learned: Learned): SumLayout =>
+  layoutOf({ model: learned.model, ...updateFields(learned) });
+
 /** The words of a masked update. */
-export const maskedLengthOf = (learned: Learned): number => contributionLength(numbersOfUpdate(learned));
+export const maskedLengthOf = (learned: Learned): number =>
+  contributionLengthOf(sumLayoutOf(learned), learned.privacy?.mechanism);
 
 /** The size of an update that is masked for a secure sum. */
 export const maskedBytesOf = (learned: Learned): number => wordBytes * maskedLengthOf(learned);
@@ -81,7 +89,7 @@ export const largestShard = boundBy(({ train }) => train?.bytes ?? 0);
 /** A sum of updates, which is longer than a model. */
 export const largestSumOfWeights = boundBy((learned) =>
   learned.secureAggregation === undefined
-    ? packedSumBytesMax(numbersOfUpdate(learned))
+    ? packedSumBytesMax(sumLengthOf(sumLayoutOf(learned)))
     : learned.secureAggregation.groups * maskedBytesOf(learned),
 );
 

@@ -25,6 +25,7 @@ import { coordinateMax, faultOfDelta } from '../../../ml/merging/merge.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { inputsOf, tensorsOf, type DataModel } from '../../../ml/models/models.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
+import { wideTensorsOf } from '../../../ml/models/tensor-kinds.ts';
 import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { mergeTask } from '../../../ml/tasks/merging-tasks.ts';
 import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
@@ -305,11 +306,11 @@ function requireFinite(loss: number): void {
 /** Gives why no merge would take an update, or null. */
 export const inspectTask = defineTask(
   'inspect',
-  ({ update }: { update: BlobRef; parameters: number }) => update.bytes,
-  ({ update, parameters }, context): { fault: string | null } => ({
-    fault:
-      update.bytes === 4 * parameters ? (faultOfDelta(floatsOfBytes(context.read(update))) ?? null) : 'wrongSizeUpdate',
-  }),
+  ({ update }: { update: BlobRef; settings: Settings }) => update.bytes,
+  ({ update, settings }, context): { fault: string | null } => {
+    if (update.bytes !== 4 * parametersOf(settings)) return { fault: 'wrongSizeUpdate' };
+    return { fault: faultOfDelta(floatsOfBytes(context.read(update)), wideTensorsOf(builtModelOf(settings))) ?? null };
+  },
 );
 
 export type Update = { readonly worker: string; readonly update: BlobRef; readonly samples: number };

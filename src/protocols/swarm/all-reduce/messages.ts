@@ -85,7 +85,7 @@ const sketchRequested = defineMessage('SketchRequested', { group, seed: CountSch
 
 export type SketchOffered = typeof sketchOffered.Type;
 const sketchOffered = defineMessage('SketchOffered', { group, sketches: BlobRefSchema }, ['group'], {
-  largestBlob: () => 4 * sketchBuckets * membersMax,
+  largestBlob: () => 2 * 4 * sketchBuckets * membersMax,
   exact: true,
 });
 

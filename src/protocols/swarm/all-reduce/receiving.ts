@@ -24,6 +24,7 @@ import {
   sendToMember,
   type AllReduceStep,
 } from './session.ts';
+import { countSides } from './spans.ts';
 import type { InspectInput, SketchInput } from './tasks.ts';
 
 export function receiveInGroup(step: AllReduceStep, node: NodeId, message: AllReduceMessage): void {
@@ -93,7 +94,8 @@ const checkPartLength = (
 
 function takeSketches(step: AllReduceStep, member: number, sketches: BlobRef): void {
   if (step.state.phase !== 'sketching') return;
-  const fits = checkLength(step, member, 'the blob of sketches', sketches, 4 * sketchBuckets * step.state.parts.length);
+  const bytes = 4 * sketchBuckets * countSides(step.state.plan.spans);
+  const fits = checkLength(step, member, 'the blob of sketches', sketches, bytes);
   step.set({ sketches: [...step.state.sketches, { member, sketches: fits ? sketches : null }] });
 }
 

@@ -7,7 +7,7 @@ import {
   pieceOf,
   type Piece,
 } from '../../../ml/compression/pieces.ts';
-import type { Range } from '../../../ml/models/tensor-kinds.ts';
+import { clearRanges, type Range } from '../../../ml/models/tensor-kinds.ts';
 
 type Method = Compression | null;
 
@@ -29,6 +29,20 @@ export function spanOf(part: Range, ranges: readonly UntrainedRange[] = []): Spa
   });
   return untrained.length === 0 ? part : { ...part, untrained };
 }
+
+/**
+ * What the cross-check judges apart: a part's trained coordinates, and its untrained ones if it has any. The spread of a
+ * large statistic would otherwise excuse any lie about the weights beside it.
+ */
+export function splitSides({ untrained }: Span, values: Float32Array): Float32Array[] {
+  if (untrained === undefined) return [values];
+  const trained = clearRanges(values.slice(), untrained);
+  return [trained, values.map((value, index) => value - trained[index]!)];
+}
+
+/** How many vectors `splitSides` gives for all these parts. */
+export const countSides = (spans: readonly Span[]): number =>
+  spans.length + spans.filter(({ untrained }) => untrained !== undefined).length;
 
 function piecesOf(method: Method, { length, untrained = [] }: Span): readonly Piece[] {
   const starts = [0, ...untrained.map((range) => range.offset + range.length)];

@@ -11,6 +11,7 @@ import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../ker
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { CompressionRefused, decompress, type Compression } from '../../../ml/compression/compression.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
+import { nearestMergeable, wideMax } from '../../../ml/merging/merge.ts';
 import { aggregateUpdates, refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { aggregationWork } from '../../../ml/rules/rule-work.ts';
 import { aggregateBeside } from '../../../ml/rules/untrained-tensors.ts';
@@ -18,7 +19,7 @@ import { streamOf } from '../../../ml/streams.ts';
 import { weightedSum } from '../../../ml/vector-arithmetic.ts';
 import { sketchBuckets } from './messages.ts';
 import { cloudOf, distanceOf, normOf, sketchOf } from './sketches.ts';
-import { compressPart, decompressPart, type Span } from './spans.ts';
+import { compressPart, countSides, decompressPart, splitSides, type Span } from './spans.ts';
 
 type Method = Compression | null;
 type OfPart = { readonly compression: Method; readonly span: Span };
@@ -141,9 +142,10 @@ function encodePart(
   errorScale: number | null,
   context: TaskContext,
 ): Encoded {
-  for (let index = 0; index < mean.length; index += 1) {
-    mean[index] = Math.max(-magnitudeMax, Math.min(magnitudeMax, mean[index]!));
-  }
+  // Numbers that travel as float32, such as running variances, have all the range that a receiver accepts.
+  const limits = new Float32Array(mean.length).fill(method === null ? wideMax : magnitudeMax);
+  for (const { offset, length } of span.untrained ?? []) limits.fill(wideMax, offset, offset + length);
+  for (let index = 0; index < mean.length; index += 1) mean[index] = nearestMergeable(mean[index]!, limits[index]!);
   const bytes = compressPart(method, span, mean, seed);
   if (errorScale === null || !method?.errorFeedback) return { values: context.write(bytes), error: null };
   const error = addTimes(mean.slice(), decompressPart(method, span, bytes), -1).map((value) => value * errorScale);
@@ -225,14 +227,20 @@ function reduce(
   };
 }
 
+/** Where the sketch of one side of a part lies among a member's sketches. */
+const findBuckets = (spans: readonly Span[], part: number, side: number): Span => ({
+  offset: sketchBuckets * (countSides(spans.slice(0, part)) + side),
+  length: sketchBuckets,
+});
+
 function sketchesOf({ compression, spans, pieces, seed }: SketchInput, context: TaskContext): Float32Array {
-  const sketches = new Float32Array(sketchBuckets * spans.length);
+  const sketches = new Float32Array(sketchBuckets * countSides(spans));
   for (const [part, piece] of pieces.entries()) {
     if (piece === null) continue;
-    sketches.set(
-      sketchOf(decompressPart(compression, spans[part]!, context.read(piece)), seed, part),
-      sketchBuckets * part,
-    );
+    const sides = splitSides(spans[part]!, decompressPart(compression, spans[part]!, context.read(piece)));
+    for (const [side, values] of sides.entries()) {
+      sketches.set(sketchOf(values, seed, part), findBuckets(spans, part, side).offset);
+    }
   }
   return sketches;
 }
@@ -240,11 +248,14 @@ function sketchesOf({ compression, spans, pieces, seed }: SketchInput, context: 
 const sketch = (input: SketchInput, context: TaskContext): BlobRef =>
   context.write(bytesOfFloats(sketchesOf(input, context)));
 
-/** How far rounding and compression may move a result, as a share of its norm. */
-function distortionOf({ compression, vector, seed }: CheckInput, span: Span, context: TaskContext): number {
+/** How far rounding and compression may move each side of a result, as a share of its norm. */
+function distortionsOf({ compression, vector, seed }: CheckInput, span: Span, context: TaskContext): number[] {
   const own = within(floatsOf(vector, context), span);
-  const error = distanceOf(own, decompressPart(compression, span, compressPart(compression, span, own, seed)));
-  return 1e-4 + (error === 0 ? 0 : (2 * error) / normOf(own));
+  const restored = splitSides(span, decompressPart(compression, span, compressPart(compression, span, own, seed)));
+  return splitSides(span, own).map((values, side) => {
+    const error = distanceOf(values, restored[side]!);
+    return 1e-4 + (error === 0 ? 0 : (2 * error) / normOf(values));
+  });
 }
 
 function check(input: CheckInput, context: TaskContext): CheckResult {
@@ -271,19 +282,23 @@ function check(input: CheckInput, context: TaskContext): CheckResult {
     if (values === null) return [];
     const result = decodePart(compression, values, spans[part]!, context);
     if (typeof result === 'string') return [{ index: part, words: result }];
-    const buckets = { offset: sketchBuckets * part, length: sketchBuckets };
-    const { centre, spread } = cloudOf(
-      all.map((sketches) => within(sketches, buckets)),
-      byzantine,
-    );
-    const distance = distanceOf(centre, sketchOf(result, seed, part));
-    const distortion = distortionOf(input, spans[part]!, context);
-    const allowed = input.ringMeans[part]
-      ? input.tolerance * Math.min(1, shareOfMean + distortion) * spread + distortion * normOf(centre)
-      : tolerance * spread + (distortion + clipping) * normOf(centre);
-    if (distance <= allowed) return [];
-    const words = `the result lies ${distance.toPrecision(3)} from the contributions, and ${allowed.toPrecision(3)} is allowed`;
-    return [{ index: part, words }];
+    const distortions = distortionsOf(input, spans[part]!, context);
+    for (const [side, numbers] of splitSides(spans[part]!, result).entries()) {
+      const buckets = findBuckets(spans, part, side);
+      const { centre, spread } = cloudOf(
+        all.map((sketches) => within(sketches, buckets)),
+        byzantine,
+      );
+      const distance = distanceOf(centre, sketchOf(numbers, seed, part));
+      const distortion = distortions[side]!;
+      const allowed = input.ringMeans[part]
+        ? input.tolerance * Math.min(1, shareOfMean + distortion) * spread + distortion * normOf(centre)
+        : tolerance * spread + (distortion + clipping) * normOf(centre);
+      if (distance <= allowed) continue;
+      const words = `the result lies ${distance.toPrecision(3)} from the contributions, and ${allowed.toPrecision(3)} is allowed`;
+      return [{ index: part, words }];
+    }
+    return [];
   });
   return { failed, refusal: null };
 }

@@ -12,8 +12,9 @@ import { TaskRefused, type TaskContext } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { Compression } from '../../../ml/compression/compression.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
-import { Model, parameterCount } from '../../../ml/models/models.ts';
-import { settleModel } from '../../../ml/models/tensor-kinds.ts';
+import { wideMax } from '../../../ml/merging/merge.ts';
+import { Model, parameterCount, tensorsOf } from '../../../ml/models/models.ts';
+import { settleModel, wideTensorsOf } from '../../../ml/models/tensor-kinds.ts';
 import { strategyTensorsOf } from '../../../ml/strategies/strategy.ts';
 import { streamOf } from '../../../ml/streams.ts';
 import { readVector } from '../../../ml/tasks/task-blobs.ts';
@@ -22,14 +23,22 @@ import { Blob, Round } from '../../../ml/tasks/task-inputs.ts';
 import { weightedSum } from '../../../ml/vector-arithmetic.ts';
 
 /** No model that works has a larger weight, and squares and sums of these stay finite. */
-const magnitudeMax = 1e12;
+const weightMax = 1e12;
+/** The difference of two statistics of this size can still be sent. */
+const statisticMax = wideMax / 4;
 const blockLengthMax = 1_024;
 const rootOfHalf = Math.sqrt(0.5);
 
-/** Refuses the task if a coordinate is NaN, or larger in magnitude than `magnitudeMax`. */
-export function refuseOutsized(vector: Float32Array, what: string): void {
-  const at = vector.findIndex((value) => !(Math.abs(value) <= magnitudeMax));
-  if (at >= 0) throw new TaskRefused(`coordinate ${at} of ${what} is ${vector[at]}`);
+/** Refuses the task if a number of a model is NaN, or too large. */
+export function refuseOutsized(model: Model, vector: Float32Array, what: string): void {
+  const wideNames = new Set(wideTensorsOf(model).map(({ name }) => name));
+  for (const { name, offset, length } of tensorsOf(model)) {
+    const limit = wideNames.has(name) ? statisticMax : weightMax;
+    const unfit = vector.subarray(offset, offset + length).find((value) => !(Math.abs(value) <= limit));
+    if (unfit === undefined) continue;
+    const remedy = 'lower the learning rate, or scale the data';
+    throw new TaskRefused(`${name} of ${what} holds ${unfit}, and must lie within ±${limit.toPrecision(2)}: ${remedy}`);
+  }
 }
 
 /** The orthonormal Walsh–Hadamard transform, which is its own inverse. The length is a power of two. */
@@ -121,7 +130,7 @@ export const gossipDifferenceTask = defineLearningTask({
   run(input, context) {
     const { model, terms, copy, round } = input;
     const vector = modelOfTerms(model, terms, context);
-    refuseOutsized(vector, 'the model after training');
+    refuseOutsized(model, vector, 'the model after training');
     const known = copy === undefined ? undefined : readVector(model, copy, 'the public model', context);
     const difference = known === undefined ? vector : new Float32Array(weightedSum([vector, known], [1, -1]));
     return { vector: context.write(bytesOfFloats(rotate(input, difference, round, 'forth'))) };

@@ -85,7 +85,7 @@ function upToDate(input: MixInput, { node, copy, differences }: Public, context:
       rotate(input, readUpdate(input, packed, `a difference of ${node}`, context).slice(), round, 'back'),
     ]);
   }
-  refuseOutsized(vector, `the model of ${node}`);
+  refuseOutsized(input.model, vector, `the model of ${node}`);
   return vector;
 }
 

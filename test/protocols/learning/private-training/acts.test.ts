@@ -102,9 +102,14 @@ function preparedSum(about: ValueMap = {}) {
   const { transcript } = finish(leader.call(inviteWorkers, { options, sum, rate: 1 }), true) as { transcript: BlobRef };
   const mask = (worker: string, delta: Float32Array, privacy: PrivacyOptions | null, addsWholeNoise = false) => ({
     worker,
-    update: workers
-      .get(worker)!
-      .call(maskUpdate, { ...basis, update: store.put(bytesOfFloats(delta)), samples: 10, privacy, addsWholeNoise }),
+    update: workers.get(worker)!.call(maskUpdate, {
+      ...basis,
+      update: store.put(bytesOfFloats(delta)),
+      samples: 10,
+      layout: { length: delta.length, wide: [] },
+      privacy,
+      addsWholeNoise,
+    }),
   });
   const add = (updates: ReturnType<typeof mask>[]) =>
     (addMaskedTask.run({ options, transcript, updates }, blobs) as { sum: BlobRef }).sum;

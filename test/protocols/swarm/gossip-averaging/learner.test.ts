@@ -156,9 +156,9 @@ it.each<[string, (ring: Ring) => Partial<ModelGossiped>, RegExp]>([
   [
     'off',
     (ring) => ({ whole: ring.vector(Array<number>(dimensions).fill(NaN)) }),
-    /the model of gossip-learner-00 is NaN/u,
+    /the model of gossip-learner-00 holds NaN/u,
   ],
-  ['off', (ring) => ({ whole: ring.vector(Array<number>(dimensions).fill(3e38)) }), /coordinate 0 of the model/u],
+  ['off', (ring) => ({ whole: ring.vector(Array<number>(dimensions).fill(3e38)) }), /position of the model/u],
   ['int8', (ring) => ({ difference: ring.vector([1]) }), /its difference has 4 bytes, not/u],
 ])(
   'with compression %s a bad model is refused with its round, and the others meet (%#)',
@@ -210,7 +210,7 @@ it('training that gives NaN costs its round only', () => {
   ring.spoils = (index, round) => index === 2 && round === 3;
   expect(ring.run({ rounds: 20 }).spread()).toBeLessThan(0.01);
   expect(ring.told.filter((line) => line.startsWith('task-failed'))).toEqual([
-    expect.stringMatching(/the model after training is NaN/u),
+    expect.stringMatching(/the model after training holds NaN/u),
   ]);
 });
 
