@@ -232,11 +232,26 @@ function decodeHeader(bytes: Uint8Array, refuseIf: (condition: boolean, reason: 
   return { view, version, has, classes, samples, channels, height, width };
 }
 
+/** The digests of the latest datasets with valid numbers. The task of each worker's shard decodes all rows again. */
+const checkedDigests = new Set<string>();
+const checkedDigestsMax = 1_024;
+
 /**
  * The dataset of encoded bytes, without copying them where it can. The bytes are untrusted: every
- * error in them is thrown as `DatasetRefused` under the given name.
+ * error in them is thrown as `DatasetRefused` under the given name. With their `digest`, they are checked only once.
  */
-export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
+export function decodeDataset(bytes: Uint8Array, name: string, digest?: string): Dataset {
+  const dataset = viewDataset(bytes, name);
+  if (digest !== undefined && checkedDigests.has(digest)) return dataset;
+  const fault = faultOfSamples(dataset);
+  if (fault !== undefined) throw new DatasetRefused(name, fault);
+  if (checkedDigests.size >= checkedDigestsMax) checkedDigests.clear();
+  if (digest !== undefined) checkedDigests.add(digest);
+  return dataset;
+}
+
+/** Checks only the layout. Throws `DatasetRefused`. */
+function viewDataset(bytes: Uint8Array, name: string): Dataset {
   const refuseIf = (condition: boolean, reason: string): void => {
     if (condition) throw new DatasetRefused(name, reason);
   };
@@ -254,11 +269,9 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
     `the header promises ${expectedBytes} bytes, there are ${bytes.length}`,
   );
   const labels = labelsOfBytes(classes, bytes.subarray(datasetHeaderBytes, datasetHeaderBytes + labelBytes));
-  const wrong = labels.findIndex((label) => label >= classes);
-  refuseIf(wrong >= 0, `sample ${wrong} has label ${labels[wrong]}, but there are ${classes} classes`);
-  const targets = has(flags.targets) ? finiteFloats(bytes.subarray(targetsAt, ownersAt), 'target', name) : undefined;
+  const targets = has(flags.targets) ? floatsOfBytes(bytes.subarray(targetsAt, ownersAt)) : undefined;
   const numbersAt = (start: number): Uint32Array =>
-    new Uint32Array(samples).map((_, sample) => view.getUint32(start + 4 * sample, true));
+    new Uint32Array(new Uint8Array(bytes.subarray(start, start + 4 * samples)).buffer);
   const shape = {
     channels,
     height,
@@ -283,12 +296,9 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
     unused.some((part) => part.some((byte) => byte !== 0)),
     'bytes that mean nothing are not 0',
   );
-  const values = finiteFloats(bytes.subarray(valuesAt, targetsAt), 'value', name);
+  const values = floatsOfBytes(bytes.subarray(valuesAt, targetsAt));
   if (has(flags.text)) {
     refuseIf(has(flags.tokens) || channels * height > 1, 'texts are neither token ids nor images');
-    const areLengths = values.every((length) => Number.isInteger(length) && length >= 0 && length <= textBytesMax);
-    const total = values.reduce((sum, length) => sum + length, 0);
-    refuseIf(!areLengths || total !== textBytes, `the lengths of the texts do not add up to their ${textBytes} bytes`);
     return { ...shape, labels, values, text: bytes.subarray(textAt, textAt + textBytes) };
   }
   if (!has(flags.tokens)) return { ...shape, labels, values };
@@ -297,8 +307,6 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
     vocabulary < 1 || vocabulary > vocabularyMax,
     `a vocabulary of ${vocabulary} is outside 1 to ${vocabularyMax}`,
   );
-  const odd = values.findIndex((value) => !Number.isInteger(value) || value < 0 || value >= vocabulary);
-  refuseIf(odd >= 0, `value ${odd} is ${values[odd]}, which is no token id below ${vocabulary}`);
   return { ...shape, labels, values, vocabulary };
 }
 
@@ -310,13 +318,33 @@ export function withSalt(encoded: Uint8Array, salt: Uint8Array): Uint8Array {
   return salted;
 }
 
-function finiteFloats(bytes: Uint8Array, what: string, name: string): Float32Array {
-  const floats = floatsOfBytes(bytes);
-  // Every task of training decodes its rows, and this loop is several times as fast as `findIndex`.
-  for (let index = 0; index < floats.length; index += 1) {
-    if (!Number.isFinite(floats[index])) throw new DatasetRefused(name, `${what} ${index} is ${floats[index]}`);
+/** What is wrong with the labels, targets or values; undefined if nothing is. */
+function faultOfSamples(dataset: Dataset): string | undefined {
+  const { labels, classes, targets } = dataset;
+  const wrong = labels.findIndex((label) => label >= classes);
+  if (wrong >= 0) return `sample ${wrong} has label ${labels[wrong]}, but there are ${classes} classes`;
+  return (targets && faultOfFloats(targets, 'target')) ?? ('values' in dataset ? faultOfValues(dataset) : undefined);
+}
+
+function faultOfValues({ values, text, vocabulary }: NumberDataset): string | undefined {
+  const fault = faultOfFloats(values, 'value');
+  if (fault !== undefined) return fault;
+  if (text !== undefined) {
+    const areLengths = values.every((length) => Number.isInteger(length) && length >= 0 && length <= textBytesMax);
+    const addUp = areLengths && values.reduce((sum, length) => sum + length, 0) === text.length;
+    return addUp ? undefined : `the lengths of the texts do not add up to their ${text.length} bytes`;
   }
-  return floats;
+  if (vocabulary === undefined) return undefined;
+  const odd = values.findIndex((value) => !Number.isInteger(value) || value < 0 || value >= vocabulary);
+  return odd < 0 ? undefined : `value ${odd} is ${values[odd]}, which is no token id below ${vocabulary}`;
+}
+
+function faultOfFloats(floats: Float32Array, what: string): string | undefined {
+  // This loop is several times as fast as `findIndex`.
+  for (let index = 0; index < floats.length; index += 1) {
+    if (!Number.isFinite(floats[index])) return `${what} ${index} is ${floats[index]}`;
+  }
+  return undefined;
 }
 
 /** The given samples of a dataset, in the given order, as a dataset of their own, without owners and persons. */

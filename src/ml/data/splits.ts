@@ -11,9 +11,13 @@ export interface Split {
 
 /** The split of built-in data sets: sample i is for testing when i % 5 is 4. */
 export function everyFifth(samples: number): Split {
+  return splitBy(samples, (sample) => sample % 5 === 4);
+}
+
+function splitBy(samples: number, isForTesting: (sample: number) => boolean): Split {
   const train: number[] = [];
   const test: number[] = [];
-  for (let index = 0; index < samples; index += 1) (index % 5 === 4 ? test : train).push(index);
+  for (let sample = 0; sample < samples; sample += 1) (isForTesting(sample) ? test : train).push(sample);
   return { train, test };
 }
 
@@ -31,11 +35,7 @@ export function stratified(labels: LabelArray, classes: number, seed: number): S
     const order = permutation(samples.length, streamOf(numberedKey(key, label)));
     for (const place of order.subarray(0, tested)) isForTesting[samples[place]!] = 1;
   }
-  const indices = [...labels.keys()];
-  return {
-    train: indices.filter((sample) => isForTesting[sample] === 0),
-    test: indices.filter((sample) => isForTesting[sample] === 1),
-  };
+  return splitBy(labels.length, (sample) => isForTesting[sample] === 1);
 }
 
 /** The rows of each person, in the order of the persons' first rows. `persons` has the person of each row. */
@@ -45,7 +45,9 @@ export function groupRowsByPerson(persons: Uint32Array): number[][] {
 
 /** The rows of some of these groups, in ascending order. */
 export function rowsOfGroups(groups: readonly (readonly number[])[], chosen: Iterable<number>): number[] {
-  return [...chosen].flatMap((group) => groups[group]!).sort((a, b) => a - b);
+  const rows: number[] = [];
+  for (const group of chosen) for (const row of groups[group]!) rows.push(row);
+  return Array.from(Uint32Array.from(rows).sort());
 }
 
 /**

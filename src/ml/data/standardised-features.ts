@@ -66,15 +66,16 @@ export function scaledRows(table: LabelledTable, rows: readonly number[], scale:
   const row = new Float64Array(features);
   const { means, deviations } = scale ?? { means: row.slice(), deviations: row.slice().fill(1) };
   const values = new Float32Array(rows.length * features);
-  for (const [position, index] of rows.entries()) {
-    table.readRow(index, row);
+  for (let position = 0; position < rows.length; position += 1) {
+    table.readRow(rows[position]!, row);
     const begin = position * features;
     for (let feature = 0; feature < features; feature += 1) {
-      if (deviations[feature] !== 0) values[begin + feature] = (row[feature]! - means[feature]!) / deviations[feature]!;
+      if (deviations[feature] === 0) continue;
+      const scaled = Math.fround((row[feature]! - means[feature]!) / deviations[feature]!);
+      if (!Number.isFinite(scaled)) throw unscalable(table, feature);
+      values[begin + feature] = scaled;
     }
   }
-  const odd = values.findIndex((value) => !Number.isFinite(value));
-  if (odd >= 0) throw unscalable(table, odd % features);
   return values;
 }
 

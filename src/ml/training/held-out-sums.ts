@@ -67,9 +67,11 @@ export function sumHeldOut(
 /** On a tie, the first class is the prediction. */
 function countCorrect({ classes, labels }: Dataset, outputs: Float32Array): number[] {
   const correct = Array<number>(classes).fill(0);
-  for (const [row, label] of labels.entries()) {
-    const scores = outputs.subarray(row * classes, (row + 1) * classes);
-    if (scores.indexOf(Math.max(...scores)) === label) correct[label]! += 1;
+  for (let row = 0; row < labels.length; row += 1) {
+    const first = row * classes;
+    let best = 0;
+    for (let label = 1; label < classes; label += 1) if (outputs[first + label]! > outputs[first + best]!) best = label;
+    if (best === labels[row]) correct[best]! += 1;
   }
   return correct;
 }

@@ -64,7 +64,7 @@ export class ColumnTexts {
 
   /** Whether this exact cell text was seen before. */
   knows(cell: string): boolean {
-    return this.#codes.has(cell);
+    return this.#codes.size > 0 && this.#codes.has(cell);
   }
 
   /** Counts a gap that the file marks as such. */
@@ -90,6 +90,8 @@ export class ColumnTexts {
       if (this.missing === 0) this.missingLine = line;
       return missing;
     }
+    // The column has too many texts to be of use, so their spellings do not matter.
+    if (this.others > 0) return otherText;
     if (cell !== text && /^\d+\.0*[1-9]\d*0$/u.test(cell)) this.shortened ??= cell;
     const key = this.isVerbatim ? text : spellingKeyOf(text);
     const same = this.#codes.get(text) ?? this.#codesBySpelling.get(key);
@@ -197,10 +199,12 @@ export class TableCells {
     ]!;
   }
 
-  /** The numbers of a row. */
-  rowAt(row: number): Float64Array {
-    const begin = (row % this.#rowsPerBlock) * this.columns.length;
-    return this.#blocks[Math.floor(row / this.#rowsPerBlock)]!.subarray(begin, begin + this.columns.length);
+  /** Copies the numbers of a row. */
+  readRow(row: number, into: Float64Array): void {
+    const { length } = this.columns;
+    const block = this.#blocks[Math.floor(row / this.#rowsPerBlock)]!;
+    const begin = (row % this.#rowsPerBlock) * length;
+    for (let column = 0; column < length; column += 1) into[column] = block[begin + column]!;
   }
 
   lineOf(row: number): number {

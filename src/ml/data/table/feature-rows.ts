@@ -8,7 +8,7 @@ import type { TableOptions, TableReading } from './reading.ts';
 /** Writes the features of one of `rows`. `fills` has for each column the number or the category's place for a gap. */
 export function rowReader(
   cells: TableCells,
-  { features, width }: Columns,
+  { features }: Columns,
   rows: Uint32Array,
   fills: readonly number[] = [],
 ): LabelledTable['readRow'] {
@@ -17,15 +17,16 @@ export function rowReader(
   const named = filled.filter(({ kind }) => kind !== 'number');
   const from = Uint32Array.from(numbers, ({ at }) => at);
   const to = Uint32Array.from(numbers, ({ slot }) => slot);
+  const values = new Float64Array(cells.columns.length);
   return (index, into) => {
     const row = rows[index]!;
-    const values = cells.rowAt(row);
-    if (named.length > 0) into.fill(0, 0, width);
+    cells.readRow(row, values);
     for (let feature = 0; feature < from.length; feature += 1) {
       const value = values[from[feature]!]!;
       into[to[feature]!] = Number.isNaN(value) ? numbers[feature]!.gap : value;
     }
-    for (const { at, kind, slot, places, gap } of named) {
+    for (const { at, kind, slot, width, places, gap } of named) {
+      for (let other = slot; other < slot + width; other += 1) into[other] = 0;
       const place = places.get(cells.texts[at]!.at(row)) ?? gap;
       if (kind === 'two texts' || Number.isNaN(place)) into[slot] = place;
       else into[slot + place] = 1;
