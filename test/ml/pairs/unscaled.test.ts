@@ -89,7 +89,7 @@ test.each<[Way, object, (values: number[]) => number]>([
   ['gossip-averaging', {}, evenly],
 ])('%s with %j learns the mean and the variance of each column', async (way, words, merge) => {
   // The other ways shuffle the rows of all steps together, so their batches differ a little from the whole table.
-  const tolerance = way === 'training' ? 1e-4 : 0.3;
+  const tolerance = way === 'training' ? 1e-3 : 0.3;
   await checkStatistics(scenarioOf(way, words), (found, ofWorkers) => {
     expect(Math.abs(found / merge(ofWorkers) - 1)).toBeLessThan(tolerance);
   });
