@@ -118,8 +118,8 @@ describe('the texts of a table stay as they are written', () => {
   );
   const forms = [
     ['text', (text: string) => text],
-    ['text\ty', (text: string) => `${text}\ta`],
-    ['y\ttext', (text: string) => `a\t${text}`],
+    ['text\ty', (text: string) => `${text}\tz`],
+    ['y\ttext', (text: string) => `z\t${text}`],
   ] as const;
 
   /** The texts as a site reads them; undefined if the file is refused as ambiguous. */
@@ -239,7 +239,7 @@ describe('the texts of a table stay as they are written', () => {
 
   test.for<[string, string, OwnOptions, string]>([
     ['jsonl:a.jsonl', '{"text": "a"}\n{"text": "b', {}, 'a.jsonl:2: this is no valid JSON'],
-    ['jsonl:a.json', '[\n{"text": "a"},\n]', {}, 'a.json:1: the array that begins here is no valid JSON'],
+    ['jsonl:a.json', '[\n{"text": "a"},\n{"text": b}]', {}, 'a.json:3: this is no valid JSON'],
     ['jsonl:a.jsonl', '"a"', {}, 'a.jsonl:1: this value is no object'],
     ['jsonl:a.jsonl', '\n', {}, 'is empty'],
     ['jsonl:a.jsonl', '{"text": "a"}', {}, 'or write training.predict: text'],

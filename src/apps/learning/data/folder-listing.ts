@@ -1,10 +1,10 @@
 /** Lists the data files of a folder, in an order that depends on no file system. */
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { readdir, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { compareText } from '../../../kernel/ids.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
-import { fileEndings, isTableFormat, type OwnFormat } from '../../../ml/data/own-options.ts';
+import { fileEndings, isTableFormat, tableFormats, type OwnFormat } from '../../../ml/data/own-options.ts';
 import { isPartFile } from '../../../ml/data/table/partition-keys.ts';
 import { isJobMarker } from '../../../platform/site-folders.ts';
 import { readSparkLog } from './spark-log.ts';
@@ -37,9 +37,9 @@ export interface Neighbours {
   readonly folders: readonly string[];
 }
 
-/** Whether a file begins with Parquet's magic bytes. A file that cannot be read does not. */
-export function beginsAsParquet(path: string): boolean {
-  const head = Buffer.alloc(4);
+/** The first bytes of a file as a text, which is empty if the file cannot be read. */
+function readHead(path: string, bytes: number): string {
+  const head = Buffer.alloc(bytes);
   try {
     const file = openSync(path, 'r');
     try {
@@ -48,9 +48,26 @@ export function beginsAsParquet(path: string): boolean {
       closeSync(file);
     }
   } catch {
-    return false;
+    return '';
   }
-  return head.toString('latin1') === 'PAR1';
+  return head.toString();
+}
+
+/** Whether a file begins with Parquet's magic bytes. A file that cannot be read does not. */
+export const beginsAsParquet = (path: string): boolean => readHead(path, 4) === 'PAR1';
+
+const jsonHeadBytes = 256;
+
+/**
+ * The `.json` files of a folder that are tables. Settings have that ending too, so a file must begin as an array of
+ * objects or as JSON Lines do, and no file of the folder may be a table by its ending.
+ */
+export function findJsonTables(folder: string): string[] {
+  const names = readdirSync(folder).filter((name) => !litter.test(name));
+  if (names.some((name) => tableFormats.some((format) => fileEndings[format].test(name)))) return [];
+  const beginsAsRows = (name: string): boolean =>
+    /^\s*(?:\[\s*\{|\{")/u.test(readHead(join(folder, name), jsonHeadBytes));
+  return names.filter((name) => /\.json\.gz$/iu.test(name) || (/\.json$/iu.test(name) && beginsAsRows(name)));
 }
 
 /**
@@ -88,10 +105,13 @@ export async function listFolder(
 
     const folders: { name: string; path: string }[] = [];
     const filesBefore = files.length;
+    const jsonTables = new Set(formats.includes('jsonl') ? findJsonTables(folder) : []);
     for (const entryName of names.filter((name) => !isIgnored(name))) {
       const name = prefix + entryName.normalize('NFC');
       const path = join(folder, entryName);
-      const formatByExtension = formats.find((format) => fileEndings[format].test(entryName));
+      const formatByExtension = jsonTables.has(entryName)
+        ? 'jsonl'
+        : formats.find((format) => fileEndings[format].test(entryName));
       const stats = statSync(path, { throwIfNoEntry: formatByExtension !== undefined });
       if (stats?.isDirectory() === true) {
         folders.push({ name, path });

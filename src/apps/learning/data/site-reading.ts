@@ -1,6 +1,7 @@
 /** Reads sites into one packed folder, of which each entry is the packed folder of a site, or says why there is none. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { inNaturalOrder } from '../../../kernel/text/natural-order.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { FolderRequest } from '../../../ml/data/folder-names.ts';
 import { fileEndings, isTableFormat } from '../../../ml/data/own-options.ts';
@@ -8,6 +9,7 @@ import { fewOf } from '../../../ml/data/own-samples.ts';
 import { packFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { siteNamesIn } from '../../../platform/site-folders.ts';
 import type { FoundFile } from '../../../scenario/services.ts';
+import { findJsonTables } from './folder-listing.ts';
 import { notesOnStrays, readFolder } from './folder-reading.ts';
 import { readSiteTables, tableFileWords } from './site-tables.ts';
 import { isTableName } from './table-reading.ts';
@@ -55,9 +57,13 @@ export async function readSites(parent: string, request: FolderRequest): Promise
   const isData = (name: string): boolean =>
     (hasTables(request) && isTableName(name)) ||
     (request.format !== 'images' && fileEndings[request.format].test(name));
+  const listSites = (): string[] => {
+    const names = siteNamesIn(root, isData);
+    return names.length === 0 && request.format === 'jsonl' ? inNaturalOrder(findJsonTables(root)) : names;
+  };
   let totalBytes = 0;
   try {
-    for (const name of request.holds === 'site' ? [request.path] : siteNamesIn(root, isData)) {
+    for (const name of request.holds === 'site' ? [request.path] : listSites()) {
       const site = await readSite(folder, { ...request, path: name });
       if (typeof site === 'string') {
         // The bytes enter the id of a run, so they must not depend on where the folder is.

@@ -132,6 +132,6 @@ export async function readTableFiles(
     entries.push(entry);
   }
 
-  const note = `Columns of bytes, records or lists of differing lengths are left out: ${fewOf([...leftOut])}.`;
+  const note = `Columns of bytes, maps, lists of records or lists of differing lengths are left out: ${fewOf([...leftOut])}.`;
   return { entries, notes: leftOut.size === 0 ? [] : [note] };
 }

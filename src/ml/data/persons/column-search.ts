@@ -2,11 +2,13 @@
 import { columnNamed, type Layout } from '../table/layout.ts';
 import { isText, type TableFile } from '../table/table-file.ts';
 import type { TableText } from '../table/text.ts';
-import { textOfCell } from '../table/typed-table.ts';
+import { textOfCell, type TypedColumn } from '../table/typed-table.ts';
+import { visibleText } from '../table/values.ts';
 import type { TextColumn } from './column-answers.ts';
 import { meaningOf } from './consent-columns.ts';
 import { datesOf } from './consent-dates.ts';
 import { placeDeclarations, type ConsentDeclarations } from './declarations.ts';
+import { isNamedForPersons } from './person-column.ts';
 import { readRefusal, refusalClue, statesConsent } from './refusals.ts';
 
 /** A column without its cells. */
@@ -54,6 +56,22 @@ export function toSearchedFile(file: TableFile): SearchedFile {
   return { ...file, rows: places.some((place) => place >= 0) ? textRowsOf(file, places) : [] };
 }
 
+const speaksOfConsent = (cell: string): boolean =>
+  refusalClue.test(cell) && (readRefusal(cell) !== undefined || statesConsent(cell));
+const isNamedForConsent = (head: ColumnHead): boolean =>
+  meaningOf(head) !== undefined || datesOf(head, true).length > 0;
+
+/** Whether the search for persons or for consent may need a typed column, even if the training does not use it. */
+export function mayConcernPersons({ name, type, cellAt, filledRows }: TypedColumn, rows: number): boolean {
+  const visible = visibleText(name);
+  if (isNamedForPersons(visible) || isNamedForConsent({ name: visible })) return true;
+  if (type !== 'category') return false;
+  for (let at = 0; at < (filledRows?.length ?? rows); at += 1) {
+    if (speaksOfConsent(String(cellAt(filledRows?.[at] ?? at) ?? ''))) return true;
+  }
+  return false;
+}
+
 function searchFile(
   { layout: { columns, questions }, rows }: SearchedFile,
   isDeclared: (name: string) => boolean,
@@ -61,14 +79,11 @@ function searchFile(
   const stating = new Set<number>();
   for (const cells of rows) {
     for (let place = 0; place < cells.length; place += 1) {
-      const cell = cells[place]!;
-      if (stating.has(place) || !refusalClue.test(cell)) continue;
-      if (readRefusal(cell) !== undefined || statesConsent(cell)) stating.add(place);
+      if (!stating.has(place) && speaksOfConsent(cells[place]!)) stating.add(place);
     }
   }
   const heads = columns.map((name, place) => ({ name, question: questions?.[place] }));
-  const isNamed = (head: ColumnHead): boolean => meaningOf(head) !== undefined || datesOf(head, true).length > 0;
-  return heads.filter((head, place) => stating.has(place) || isNamed(head) || isDeclared(head.name));
+  return heads.filter((head, place) => stating.has(place) || isNamedForConsent(head) || isDeclared(head.name));
 }
 
 /**

@@ -2,27 +2,27 @@
  * Reads JSON Lines as a table with typed columns: each line is an object, and each key a column. A file that holds one
  * array of objects is read too, because pandas and many exports write that under the same names.
  *
- * A key of an inner object becomes a column such as `meta.site`, and a list stays JSON text. A key that a row lacks is a
- * gap, and so are null and the NaN that Python writes.
+ * A key of an inner object becomes a column such as `meta.site`. A list of numbers can give a column for each item
+ * (json-columns.ts), and any other list stays JSON text. A key that a row lacks is a gap, and so are null and the NaN
+ * that Python writes.
  */
+import { groupDigits } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, samplesMax } from '../dataset.ts';
 import { cellsMax } from './cells.ts';
+import { KeyValues, type Json, type JsonObject } from './json-columns.ts';
 import type { TableText } from './text.ts';
-import type { Cell, TypedColumn, TypedTable } from './typed-table.ts';
+import { columnDepthMax, nestingMax, type TypedTable } from './typed-table.ts';
 
-type Json = string | number | boolean | null | readonly Json[] | JsonObject;
-type JsonObject = { readonly [key: string]: Json };
-
-const isObject = (value: Json): value is JsonObject =>
+const isObject = (value: Json | undefined): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Objects that lie deeper stay JSON text. */
-const depthMax = 4;
-/** An array is parsed at once, and so is a line. */
+/** The different keys of a file, those of inner objects included. */
+const keysMax = 1_000_000;
+/** A line is held as one text, and so is an array. */
 const parsedCharactersMax = 256 * 1024 * 1024;
 
-const mayNeedRepair = /NaN|Infinity|\d{16}/u;
-const token = /"[^"\\]*(?:\\.[^"\\]*)*"|NaN|-?Infinity|-?\d[\d.eE+-]*/gu;
+const mayNeedRepair = /NaN|Infinity|(?<![\d.])\d{16}/u;
+const token = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN|-?Infinity|-?\d[\d.eE+-]*/gu;
 
 /** Turns Python's NaN into null, and an integer that a double would round, such as a long id, into a text. */
 function repairToken(found: string): string {
@@ -39,7 +39,7 @@ function parseJson(text: string): Json | undefined {
   }
 }
 
-/** Yields the lines with their numbers, or the whole text as line 1 if it begins as an array does. */
+/** Yields the lines with their numbers. From a first line that begins as an array does, the text is yielded whole. */
 function* splitLines(name: string, { pieces }: TableText): Generator<readonly [number, string]> {
   let line = 1;
   let rest = '';
@@ -58,61 +58,88 @@ function* splitLines(name: string, { pieces }: TableText): Generator<readonly [n
   yield [line, rest];
 }
 
-function* readObjects(name: string, text: TableText): Generator<JsonObject> {
-  for (const [line, written] of splitLines(name, text)) {
-    // Files that were joined keep the byte order mark of each part, which `trim` removes too.
-    const trimmed = written.trim();
-    if (trimmed === '') continue;
-    const value = parseJson(trimmed);
-    const objects: readonly (Json | undefined)[] = Array.isArray(value) ? value : [value];
-    for (const object of objects) {
-      if (object !== undefined && isObject(object)) yield object;
-      else throw new DatasetRefused(`${name}:${line}`, explainUnfit(trimmed, value));
+/**
+ * Cuts a text at the commas of its outermost array, and yields each part with its line. A text that is no array is one
+ * part. Throws `DatasetRefused` for deep nesting, before any memory is taken for it.
+ */
+function* splitValues(name: string, firstLine: number, text: string): Generator<readonly [number, string]> {
+  const isArray = text.trimStart().startsWith('[');
+  const rowDepth = isArray ? 1 : 0;
+  let line = firstLine;
+  let depth = 0;
+  let isInString = false;
+  let start: { readonly at: number; readonly line: number } | undefined;
+  for (let at = 0; at < text.length; at += 1) {
+    const character = text[at]!;
+    if (character === '\n') line += 1;
+    if (isInString) {
+      if (character === '\\') at += 1;
+      else isInString = character !== '"';
+      continue;
+    }
+    if (character.trim() === '') continue;
+
+    const endsValue = isArray && depth === 1 && (character === ',' || character === ']');
+    if (endsValue && start !== undefined) yield [start.line, text.slice(start.at, at)];
+    if (endsValue) start = undefined;
+    else if (depth >= rowDepth || character !== '[') start ??= { at, line };
+
+    if (character === '"') isInString = true;
+    else if (character === '[' || character === '{') depth += 1;
+    else if (character === ']' || character === '}') depth -= 1;
+    if (depth - rowDepth > nestingMax) {
+      throw new DatasetRefused(`${name}:${line}`, `objects and lists are nested more than ${nestingMax} deep here`);
     }
   }
+  if (start !== undefined) yield [start.line, text.slice(start.at)];
+  if (isArray && depth > 0)
+    throw new DatasetRefused(`${name}:${line}`, 'the array has no end: the file may be cut off');
 }
 
-function explainUnfit(written: string, value: Json | undefined): string {
-  const what = written.startsWith('[') ? 'the array that begins here' : 'this';
-  const form = 'JSON Lines have one whole object a line, such as {"text": "…", "label": "…"}';
-  return value === undefined ? `${what} is no valid JSON; ${form}` : `this value is no object; ${form}`;
-}
+/** Most lines are no arrays and have too few brackets to be nested deeply, and so are parsed without `splitValues`. */
+const needsSplitting = new RegExp(String.raw`^\s*\[|^(?:[^[{]*[[{]){${nestingMax + 1}}`, 'u');
 
-function* flatten(object: JsonObject, prefix = '', depth = 1): Generator<readonly [string, Json]> {
-  for (const [key, value] of Object.entries(object)) {
-    if (isObject(value) && depth < depthMax) yield* flatten(value, `${prefix}${key}.`, depth + 1);
-    else yield [prefix + key, value];
-  }
-}
-
-function makeColumn(name: string, values: readonly (Json | undefined)[]): TypedColumn {
-  const areAll = (type: string): boolean => values.every((value) => value === null || typeof value === type);
-  const type = areAll('number') ? 'number' : areAll('boolean') ? 'truth' : 'category';
-  const cellAt = (row: number): Cell => {
-    const value = values[row] ?? null;
-    if (value === null || typeof value === 'string') return value;
-    // A number beyond the doubles is a gap like Python's Infinity, whatever the other rows make of the column.
-    if (typeof value === 'number' && !Number.isFinite(value)) return null;
-    return type === 'category' ? JSON.stringify(value) : Number(value) + 0;
-  };
-  return { name, type, cellAt };
+function parseObject(name: string, line: number, written: string): JsonObject {
+  // Files that were joined keep the byte order mark of each part, which `trim` removes too.
+  const value = parseJson(written.trim());
+  if (isObject(value)) return value;
+  const problem = value === undefined ? 'this is no valid JSON' : 'this value is no object';
+  const form = 'a file has one whole object a line, such as {"text": "…", "label": "…"}, or one array of objects';
+  throw new DatasetRefused(`${name}:${line}`, `${problem}; ${form}`);
 }
 
 /** Reads JSON Lines as a table with one column for each flattened key. Throws `DatasetRefused`. */
 export function readJsonLines(name: string, text: TableText): TypedTable {
-  // The list of a column has holes for the rows that lack its key, which `every` skips.
-  const columns = new Map<string, Json[]>();
+  const keys = new Map<string, KeyValues>();
   let rows = 0;
-  for (const object of readObjects(name, text)) {
-    for (const [key, value] of flatten(object)) {
-      if (!columns.has(key)) columns.set(key, []);
-      columns.get(key)![rows] = value;
+  let values = 0;
+  const addObject = (object: JsonObject, prefix: string, depth: number): void => {
+    for (const key in object) {
+      const value = object[key]!;
+      const column = prefix + key;
+      if (isObject(value) && depth < columnDepthMax) {
+        addObject(value, `${column}.`, depth + 1);
+        continue;
+      }
+      if (!keys.has(column)) keys.set(column, new KeyValues());
+      if (keys.size > keysMax)
+        throw new DatasetRefused(name, `it has more than ${groupDigits(keysMax)} different keys`);
+      keys.get(column)!.add(rows, value);
+      values += 1;
     }
+  };
+  const addRow = (line: number, written: string): void => {
+    addObject(parseObject(name, line, written), '', 1);
     rows += 1;
-    if (rows > samplesMax || rows * columns.size > cellsMax) {
+    if (rows > samplesMax || values > cellsMax) {
       throw new DatasetRefused(name, `the table has more than ${samplesMax} rows or ${cellsMax} values: take fewer`);
     }
+  };
+
+  for (const [line, written] of splitLines(name, text)) {
+    if (needsSplitting.test(written)) for (const part of splitValues(name, line, written)) addRow(...part);
+    else if (written.trim() !== '') addRow(line, written);
   }
-  if (columns.size === 0) throw new DatasetRefused(name, 'is empty; JSON Lines were expected');
-  return { rows, columns: Array.from(columns, ([key, values]) => makeColumn(key, values)) };
+  if (keys.size === 0) throw new DatasetRefused(name, 'is empty; JSON Lines were expected');
+  return { rows, columns: Array.from(keys, ([key, own]) => own.toColumn(key, rows)) };
 }

@@ -145,7 +145,7 @@ export function knownLayoutOf(
   hasProse = false,
 ): Layout {
   const columns = withUniqueNames(names.map(visibleText));
-  refuseWidth(name, columns, hasProse ? null : askedLabel);
+  if (!hasProse && askedLabel !== null) refuseWidth(name, columns, askedLabel);
 
   // A stored index comes after the other columns, and becomes the label only if it is named as such.
   const dataColumns = [...columns.keys()].filter((at) => !marked.has(at));

@@ -166,8 +166,8 @@ const kindOf = (cell: string): string => (isNumber(cell) ? '0' : cell);
 
 /**
  * Throws `DatasetRefused` if the only rows of several lines may be rows that two stray quotes have joined. Between
- * other separators than tabs, quoting is the rule, so their lines must also have a column's usual values. Returns
- * whether a row has several lines.
+ * other separators than tabs, quoting is the rule. There, no other field may need its quotes, and the lines must have
+ * a column's usual values. Returns whether the quotes are needed.
  */
 export function refuseSwallowedRows(name: string, rows: Iterable<Row>, { separator, columns }: Layout): boolean {
   const mark = separators[separator];
@@ -176,6 +176,7 @@ export function refuseSwallowedRows(name: string, rows: Iterable<Row>, { separat
   for (const { line, fields } of rows) {
     const lines = fields.join(mark).split('\n');
     if (lines.length === 1) {
+      if (separator !== 'tab' && fields.some((field) => field.includes(mark))) return true;
       for (const [at, values] of known.entries()) {
         if (values.size < knownValuesMax && fields[at]) values.add(kindOf(fields[at]));
       }
@@ -208,8 +209,8 @@ export function withUsualQuoting(table: WrittenTable): TableText {
   const quoted = escaped.layout ? escaped : usual;
   if (quoted.layout) {
     const { separator } = quoted.layout;
-    const hasJoinedLines = refuseSwallowedRows(name, rowsOf(name, quoted.text.pieces(), separator), quoted.layout);
-    if (hasJoinedLines || separator !== 'tab' || quoted !== usual) return quoted.text;
+    const needsQuotes = refuseSwallowedRows(name, rowsOf(name, quoted.text.pieces(), separator), quoted.layout);
+    if (needsQuotes || separator !== 'tab' || quoted !== usual) return quoted.text;
   }
 
   // The rules of free text refuse a line that is a part of a row, so that no quoted text is torn apart.

@@ -27,6 +27,8 @@ import { quoted, visibleText, type Decimal } from './values.ts';
 export interface TableSource extends DataFile {
   /** The columns that will be read from a private file. Its first line is the header if it names them all. */
   readonly declaredColumns?: readonly string[] | undefined;
+  /** Its typed columns, if they have been read and chosen (used-columns.ts). */
+  readonly table?: TypedTable | undefined;
 }
 
 interface OpenFile {
@@ -120,19 +122,24 @@ function openTyped(source: DataFile, table: TypedTable, asked: AskedLabel, hasPr
 }
 
 /**
- * In JSON Lines, one row can add a column. That column must not take the place of another one, or of a key of the
- * partition. Throws `DatasetRefused`.
+ * In JSON Lines, one row can add a column. Under differential privacy, that column must not take the place of one that
+ * is read. Throws `DatasetRefused`.
  */
-function withPrivateKeys({ name, keys = new Map() }: DataFile, { rows, columns }: TypedTable): TypedTable {
+function refuseAlikeKeys({ name }: DataFile, { columns }: TypedTable): void {
   const alike = [...Map.groupBy(columns, (column) => folded(column.name)).values()].find(({ length }) => length > 1);
-  if (alike !== undefined) {
-    const spellings = alike.map((column) => quoted(column.name)).join(' and ');
-    throw new DatasetRefused(name, `the keys ${spellings} may be one column: spell them alike, or rename one`);
-  }
+  if (alike === undefined) return;
+  const spellings = alike.map((column) => quoted(column.name)).join(' and ');
+  throw new DatasetRefused(name, `the keys ${spellings} may be one column: spell them alike, or rename one`);
+}
+
+/** A row that lacks a key of the partition has the partition's value, even if another row has that key. */
+function withPrivateKeys({ keys = new Map() }: DataFile, { rows, columns }: TypedTable): TypedTable {
   const partition = new Map([...keys].map(([key, value]) => [folded(key), value]));
   const withKey = (column: TypedColumn): TypedColumn => {
     const value = partition.get(folded(column.name));
-    return value === undefined ? column : { ...column, cellAt: (row) => column.cellAt(row) ?? value };
+    return value === undefined
+      ? column
+      : { name: column.name, type: column.type, cellAt: (row) => column.cellAt(row) ?? value };
   };
   return { rows, columns: columns.map(withKey) };
 }
@@ -154,8 +161,22 @@ function openPrivateText(source: TableSource, written: TableText): TextFile {
   return { ...file, text, decimal: undefined, records };
 }
 
-/** Whether a file is read as JSON Lines by its name. This includes `.json`, which the search of a folder skips. */
+/** Whether a file is read as JSON Lines by its name. This includes `.json`. */
 export const namesJson = (name: string): boolean => fileEndings.jsonl.test(name) || /\.json(?:\.gz)?$/iu.test(name);
+
+const isJson = ({ name, bytes, isJsonLines }: DataFile): boolean =>
+  !isTypedTable(bytes) && (isJsonLines === true || namesJson(name));
+
+/** All columns of a Parquet or JSON file, with its lists of JSON as texts. Undefined for any other file. */
+export function readTypedTable(source: TableSource, gunzip: Gunzip): TypedTable | undefined {
+  if (source.problem !== undefined) return undefined;
+  if (!isJson(source)) return isTypedTable(source.bytes) ? unpackTable(source) : undefined;
+  const { textColumns = [], isPrivate = false } = source;
+  return readJsonLines(source.name, openText(source, gunzip, textColumns.length > 0 || isPrivate));
+}
+
+const withItems = (table: TypedTable | undefined): TypedTable | undefined =>
+  table && { ...table, columns: table.columns.flatMap((column) => column.readItems?.() ?? column) };
 
 /**
  * `isDecoded` says that a text was once a Parquet file, as in the runs that earlier versions stored. No label is looked
@@ -171,13 +192,14 @@ export function openTableFile(
   if (problem !== undefined) throw new DatasetRefused(name, problem);
   const { textColumns = [], isPrivate = false } = source;
   const hasProse = textColumns.length > 0;
-  if (isTypedTable(source.bytes)) return openTyped(source, unpackTable(source), asked, hasProse);
+  const table = source.table ?? withItems(readTypedTable(source, gunzip));
+  if (table !== undefined) {
+    if (!isPrivate || !isJson(source)) return openTyped(source, table, asked, hasProse);
+    if (source.declaredColumns !== undefined) refuseAlikeKeys(source, table);
+    return openTyped(source, withPrivateKeys(source, table), asked, hasProse);
+  }
 
   const written = openText(source, gunzip, hasProse || isPrivate);
-  if (source.isJsonLines === true || namesJson(name)) {
-    const table = readJsonLines(name, written);
-    return openTyped(source, isPrivate ? withPrivateKeys(source, table) : table, asked, hasProse);
-  }
   if (isPrivate && !isDecoded) return openPrivateText(source, written);
   const open = ({ pieces }: TableText): ReturnType<typeof layoutWithKeys> =>
     layoutWithKeys(source, (label) => (isDecoded ? plainLayoutOf : layoutOf)(name, pieces, label, textColumns), asked);

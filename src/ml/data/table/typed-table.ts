@@ -7,7 +7,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { isoTextOf } from '../../../kernel/time.ts';
-import { DatasetRefused, type NamedFile } from '../dataset.ts';
+import { DatasetRefused, sampleSideMax, type NamedFile } from '../dataset.ts';
 import { periodText } from './periods.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
@@ -21,6 +21,10 @@ const meaning = {
   ticksPerSecond: Schema.optionalKey(Count),
   /** Of a time that is a pandas Period: its frequency. The values then count such periods, and not seconds. */
   period: Schema.optionalKey(Schema.String),
+  /** Set where it is a field of a record. */
+  isInner: Schema.optionalKey(Schema.Boolean),
+  /** Of the item of a list: set where Infinity stands for a row whose list has another length. */
+  hasOtherLists: Schema.optionalKey(Schema.Boolean),
 };
 const StoredColumn = Schema.Struct({ ...meaning, textBytes: Count, floatBytes: Schema.Literals([4, 8]) });
 const Header = Schema.Struct({ rows: Count, columns: Schema.Array(StoredColumn) });
@@ -40,11 +44,39 @@ export type Cell = number | string | null;
 /** A column that is read where it is stored. */
 export interface TypedColumn extends ColumnMeaning {
   readonly cellAt: (row: number) => Cell;
+  /** Set for a column of JSON in which most values are numbers, so that a stray text does not make categories of them. */
+  readonly isMostlyNumbers?: boolean;
+  /** Set where few rows have a value: those rows. */
+  readonly filledRows?: readonly number[];
+  /** The columns that take its place as features, if it holds lists of numbers as JSON text. */
+  readonly readItems?: () => readonly TypedColumn[] | undefined;
+  /** Why it is no feature. */
+  readonly whyUnused?: string;
 }
 
 export interface TypedTable {
   readonly rows: number;
   readonly columns: readonly TypedColumn[];
+}
+
+/** The fields of records down to this depth are columns, such as `meta.site`. */
+export const columnDepthMax = 4;
+/** A file whose records and lists are nested deeper is refused. */
+export const nestingMax = 100;
+
+/** The cell of an item in a row whose list has another length than the others. It is no number, so it is refused. */
+export const otherListText = 'a list of another length';
+/** Up to this share of the lists, or a single one, may have another length by mistake. */
+const otherListsShareMax = 0.05;
+const usualListsMin = 3;
+
+/** The length of nearly all lists, which then give a column for each item. Undefined if they give no columns. */
+export function usualListLength(lengths: ArrayLike<number> & Iterable<number>): number | undefined {
+  const counts = new Map<number, number>();
+  for (const length of lengths) counts.set(length, (counts.get(length) ?? 0) + 1);
+  const [usual, count] = [...counts].reduce((most, entry) => (entry[1] > most[1] ? entry : most), [0, 0]);
+  const othersMax = count < usualListsMin ? 0 : Math.max(1, otherListsShareMax * lengths.length);
+  return usual > 0 && usual <= sampleSideMax && lengths.length - count <= othersMax ? usual : undefined;
 }
 
 const mark = [0x4f, 0x52, 0x44, 0x54];
@@ -120,6 +152,7 @@ export function unpackTable({ name, bytes }: NamedFile): TypedTable {
     const cellAt = (row: number): Cell => {
       const value = floatBytes === 4 ? view.getFloat32(begin + 4 * row, true) : view.getFloat64(begin + 8 * row, true);
       if (Number.isNaN(value)) return null;
+      if (value === Infinity && named.hasOtherLists === true) return otherListText;
       if (textBytes === 0) return value;
       texts ??= decode(Schema.Array(Schema.String), begin - textBytes, textBytes);
       return texts[value] ?? null;

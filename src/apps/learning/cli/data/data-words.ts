@@ -9,7 +9,7 @@ import { fileEndings, isArrayFile, ownFormats, ownName, type OwnFormat } from '.
 import { namesJson } from '../../../../ml/data/table/table-file.ts';
 import { imageSideMax, type ReadingWords } from '../../../../protocols/data-sets/words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
-import { beginsAsParquet } from '../../data/folder-listing.ts';
+import { beginsAsParquet, findJsonTables } from '../../data/folder-listing.ts';
 import { readDeclarations } from '../consent-flags.ts';
 import type { DataShowFlags } from './flags.ts';
 
@@ -76,7 +76,7 @@ function firstFormatIn(folder: string): OwnFormat | undefined {
   if (inner !== undefined) return firstFormatIn(join(folder, inner.name));
   if (formats.has('csv')) return 'csv';
   if (files.some(({ name }) => beginsAsParquet(join(folder, name)))) return 'parquet';
-  return formats.has('jsonl') ? 'jsonl' : 'images';
+  return formats.has('jsonl') || findJsonTables(folder).length > 0 ? 'jsonl' : 'images';
 }
 
 /**
@@ -101,7 +101,7 @@ function formatOf(path: string): OwnFormat {
     // Logs are often JSON Lines, so such files decide only where there are no others.
     const others = ownFormats.filter((format) => format !== 'jsonl');
     const most = others.reduce<OwnFormat>((best, format) => (count(format) > count(best) ? format : best), 'images');
-    return count(most) === 0 && count('jsonl') > 0 ? 'jsonl' : most;
+    return count(most) === 0 && count('jsonl') + findJsonTables(path).length > 0 ? 'jsonl' : most;
   } catch (error) {
     throw new CommandRefused(`${path} cannot be read (${(error as NodeJS.ErrnoException).code})`);
   }

@@ -1,6 +1,6 @@
 /** Turns a Parquet file into a typed table (ml/data/table/typed-table.ts), one column and one page at a time. */
 import { sampleSideMax } from '../../../../ml/data/dataset.ts';
-import { packColumn, packTable, type PackedColumn } from '../../../../ml/data/table/typed-table.ts';
+import { packColumn, packTable, usualListLength, type PackedColumn } from '../../../../ml/data/table/typed-table.ts';
 import { ParquetRefused, parseFooter, refuseDamage, requireExtent, type Footer } from './footer.ts';
 import { decodePages, findPages, type Chunk } from './pages.ts';
 import { columnsOf, type Field } from './schema.ts';
@@ -25,8 +25,15 @@ const levelAt = ({ path }: Field, depth: number): number =>
 
 function decodePlain(view: DataView, field: Field, chunks: readonly Chunk[], rows: number): PackedColumn {
   const collector = new ValueCollector(field, rows);
-  for (const { values } of decodePages(view, chunks, field)) {
-    for (let at = 0; at < values.length; at += 1) collector.add(values[at]);
+  const valueLevel = levelAt(field, field.path.length);
+  for (const { values, definitions } of decodePages(view, chunks, field)) {
+    if (definitions.length <= values.length) for (let at = 0; at < values.length; at += 1) collector.add(values[at]);
+    else {
+      // The values of a record's field leave out its gaps.
+      for (let at = 0, next = 0; at < definitions.length; at += 1) {
+        collector.add(definitions[at] === valueLevel ? values[next++] : null);
+      }
+    }
   }
   if (collector.length !== rows) throw new Error(`a column has ${collector.length} values for ${rows} rows`);
   return packColumn({ ...field.meaning, ...collector.column });
@@ -60,7 +67,7 @@ function decodeItems(
   return { items, lengths };
 }
 
-/** A list of a fixed length, such as an embedding, gives a column for each item. Any other list gives none. */
+/** Lists of one length, such as embeddings, give a column for each item, in which a stray other length is Infinity. */
 function decodeList(
   view: DataView,
   field: Field,
@@ -70,8 +77,9 @@ function decodeList(
 ): PackedColumn[] {
   if (countOf(chunks) > rows * sampleSideMax) return [];
   const { items, lengths } = decodeItems(view, field, chunks, rows);
-  const length = lengths.find((one) => one >= 0) ?? 0;
-  if (length > sampleSideMax || lengths.some((one) => one >= 0 && one !== length)) return [];
+  const length = usualListLength(lengths.filter((one) => one >= 0));
+  if (length === undefined) return [];
+  const hasOtherLists = lengths.some((one) => one >= 0 && one !== length);
   requireExtent({ rows, values: rows * (width + length) });
 
   const { values: flat, texts } = items.column;
@@ -79,10 +87,16 @@ function decodeList(
     const values = new Float64Array(rows).fill(Number.NaN);
     for (let row = 0, at = item; row < rows; row += 1) {
       if (lengths[row]! < 0) continue;
-      values[row] = flat[at]!;
-      at += length;
+      values[row] = lengths[row] === length ? flat[at]! : Infinity;
+      at += lengths[row]!;
     }
-    return packColumn({ ...field.meaning, name: `${field.meaning.name}[${item}]`, ...withOwnTexts(values, texts) });
+    const name = `${field.meaning.name}[${item}]`;
+    return packColumn({
+      ...field.meaning,
+      name,
+      ...(hasOtherLists && { hasOtherLists }),
+      ...withOwnTexts(values, texts),
+    });
   });
 }
 
@@ -92,9 +106,9 @@ function withOwnTexts(
   texts: readonly string[] | undefined,
 ): { values: Float64Array; texts?: string[] } {
   if (texts === undefined) return { values };
-  const used = [...new Set(values)].filter((place) => !Number.isNaN(place));
+  const used = [...new Set(values)].filter((place) => Number.isFinite(place));
   const places = new Map(used.map((place, at) => [place, at]));
-  return { values: values.map((place) => places.get(place) ?? Number.NaN), texts: used.map((place) => texts[place]!) };
+  return { values: values.map((place) => places.get(place) ?? place), texts: used.map((place) => texts[place]!) };
 }
 
 /** The chunks of each field. Throws unless the pages have what the footer states before memory is taken. */
@@ -141,8 +155,7 @@ function decodeTable(bytes: Uint8Array, footer: Footer): DecodedTable {
     const values = new Float64Array(rows).map((_, row) => start + step * row);
     columns.push(packColumn({ name, type: 'number', isIndex: true, values }));
   }
-  const names = footer.metadata.schema.map(({ name }) => name);
-  return { bytes: packTable(rows, columns), leftOut: [...new Set(names)].filter((name) => leftOut.has(name)) };
+  return { bytes: packTable(rows, columns), leftOut: [...leftOut] };
 }
 
 /** Decodes a Parquet file into a table. Throws `ParquetRefused`. */

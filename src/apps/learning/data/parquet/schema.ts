@@ -2,8 +2,9 @@
 import * as Schema from 'effect/Schema';
 import { parquetSchema, type FileMetaData, type SchemaElement, type SchemaTree } from 'hyparquet';
 import { parseJson } from '../../../../kernel/values/plain-values.ts';
-import type { ColumnMeaning } from '../../../../ml/data/table/typed-table.ts';
+import { columnDepthMax, nestingMax, type ColumnMeaning } from '../../../../ml/data/table/typed-table.ts';
 import { readArrowFields } from './arrow-schema.ts';
+import { ParquetRefused } from './footer.ts';
 
 /** A column of single values, or of lists of them. */
 export interface Field {
@@ -34,7 +35,7 @@ const SparkMetadata = Schema.Struct({
 export interface ParquetColumns {
   readonly fields: readonly Field[];
   readonly ranges: readonly (typeof RangeIndex.Type & { readonly name: string })[];
-  /** Columns of bytes, records, maps and nested lists. */
+  /** Columns of bytes, maps, and lists of lists or of records. */
   readonly leftOut: readonly string[];
 }
 
@@ -129,21 +130,44 @@ function meaningOf(name: string, element: SchemaElement, hints: Hints): ColumnMe
   return { ...named, type: type === 'number' && hints.categories.has(name) ? 'category' : type };
 }
 
-/** Throws for damaged metadata. */
+/** Throws `ParquetRefused` before the library builds the tree of a schema, which it does by recursion. */
+function refuseDeepNesting({ schema }: FileMetaData): void {
+  const childrenLeft: number[] = [];
+  for (const { num_children: children = 0 } of schema) {
+    while (childrenLeft.at(-1) === 0) childrenLeft.pop();
+    if (childrenLeft.length > 0) childrenLeft[childrenLeft.length - 1]! -= 1;
+    if (childrenLeft.length > nestingMax)
+      throw new ParquetRefused(`its columns are nested more than ${nestingMax} deep`);
+    childrenLeft.push(children);
+  }
+}
+
+const isRecord = ({ element, children }: SchemaTree): boolean =>
+  children.length > 0 && annotationOf(element) === '' && element.repetition_type !== 'REPEATED';
+
+/** The fields of a record are columns such as `meta.site`, as in JSON Lines. Throws for damaged metadata. */
 export function columnsOf(metadata: FileMetaData): ParquetColumns {
+  refuseDeepNesting(metadata);
   const root = parquetSchema(metadata);
   const hints = hintsOf(metadata, root.children.length);
   const fields: Field[] = [];
   const leftOut: string[] = [];
   let chunk = 0;
-  for (const top of root.children) {
-    const { name } = top.element;
-    const path = pathToValues(top);
+  const addColumns = (tree: SchemaTree, above: readonly SchemaTree[]): void => {
+    if (isRecord(tree) && above.length < columnDepthMax) {
+      for (const child of tree.children) addColumns(child, [...above, tree]);
+      return;
+    }
+    const name = tree.path.join('.');
+    const path = pathToValues(tree);
     const meaning = path && meaningOf(name, path.at(-1)!.element, hints);
+    const inner = above.length > 1 && { isInner: true };
     if (meaning === undefined) leftOut.push(name);
-    else if (!unnamedIndex.test(name)) fields.push({ meaning, path: [root, ...path!], chunk });
-    chunk += leavesOf(top);
-  }
+    else if (!unnamedIndex.test(name))
+      fields.push({ meaning: { ...meaning, ...inner }, path: [...above, ...path!], chunk });
+    chunk += leavesOf(tree);
+  };
+  for (const top of root.children) addColumns(top, [root]);
 
   const ranges = hints.index.flatMap((index) =>
     typeof index === 'object' && typeof index.name === 'string' ? [{ ...index, name: index.name }] : [],
