@@ -5,7 +5,6 @@ from transformers import AutoModelForCausalLM, AutoTokenizer
 BASE = "distilbert/distilgpt2"  # A model of Hugging Face, or the absolute path of a folder.
 
 tokenizer = AutoTokenizer.from_pretrained(BASE)
-tokenizer.pad_token = tokenizer.eos_token
 
 
 def make_model(job=None):
