@@ -21,7 +21,11 @@ export const nodeKeys = {
   role: { form: 'text', about: 'the role of the node; use with index instead of id' },
   index: { form: 'number', about: 'the index within the role; "hostname" takes it from the end of the host name' },
   scenario: { form: 'path', about: 'the scenario file, the same for all nodes; a site that has joined needs none' },
-  set: { form: 'lines', about: 'path=value: replaces one value of the scenario', default: 'none' },
+  set: {
+    form: 'lines',
+    about: 'path=value: replaces one value of the scenario; adds to those of the file',
+    default: 'none',
+  },
   seed: { form: 'number', about: 'the seed, unless the scenario sets one', default: '1' },
   roster: { form: 'path', about: 'the file with the public keys of all nodes' },
   data: { form: 'path', about: 'the folder for the key, records and journal of the node', default: 'nodes/ID' },

@@ -97,15 +97,22 @@ export function unknownVariables(environment: Environment): Problem[] {
  */
 const sayWho: readonly string[] = ['id', 'role', 'index'];
 
-/** Merges layers into one tree; later layers take precedence. */
+/** Merges layers into one tree. Later layers take precedence, but add to the list `set`, which a deployment writes. */
 export function joinLayers(layers: readonly Layer[], at: Position): SourceNode {
   const entries = new Map<string, SourceEntry>();
   for (const layer of layers) {
     if (layer.has('id')) for (const key of sayWho) entries.delete(key);
     if (layer.has('role') || layer.has('index')) entries.delete('id');
-    for (const [key, entry] of layer) entries.set(key, entry);
+    for (const [key, entry] of layer) entries.set(key, key === 'set' ? appended(entries.get(key), entry) : entry);
   }
   return { kind: 'map', at, entries };
+}
+
+function appended(earlier: SourceEntry | undefined, later: SourceEntry): SourceEntry {
+  if (earlier === undefined) return later;
+  // A file may write a single value without brackets.
+  const items = [earlier, later].flatMap(({ node }) => (node.kind === 'list' ? node.items : [node]));
+  return { ...earlier, node: { kind: 'list', at: earlier.node.at, items } };
 }
 
 const isList = (form: NodeKey['form']): boolean => form === 'addresses' || form === 'lines';

@@ -100,6 +100,17 @@ describe('the configuration of a node', () => {
     expect((await configured({ environment: { ORRERY_NODE_CONFIG: file } })).scenario).toBe(join(folder, 'calm.yaml'));
   });
 
+  it('adds the values of `set` from the environment and the flags to those of the file', async () => {
+    const given = {
+      environment: { ORRERY_NODE_SET: 'training.rounds=4' },
+      flags: { id: 'worker-01', ...least, set: ['training.rounds=5'] },
+    };
+    const { set } = await configured({ ...given, text: 'set: [training.rounds=3, training.batch=8]\n' });
+    expect(set).toEqual(['training.rounds=3', 'training.batch=8', 'training.rounds=4', 'training.rounds=5']);
+    const single = await configured({ ...given, text: 'set: training.batch=8\n' });
+    expect(single.set).toEqual(['training.batch=8', 'training.rounds=4', 'training.rounds=5']);
+  });
+
   it('learns that its link is metered, and with what allowance', async () => {
     const flags = { id: 'worker-03', ...least };
     expect((await configured({ flags: { ...flags, metered: '2 KiB' } })).link).toEqual({
