@@ -1,7 +1,11 @@
-/** Finds and runs the Node that was installed with Orrery, for machines whose own Node is too old, and for Bun and Deno. */
+/**
+ * Finds and runs the Node that was installed with Orrery, for machines whose own Node is too old, and for Bun and Deno.
+ * Under `ulimit -v`, it runs Node with settings that fit the cap.
+ */
 import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { constants } from 'node:os';
+import { constants, totalmem } from 'node:os';
 
 const oldestMajor = 24;
 const majorOf = (version) => Number.parseInt(version, 10);
@@ -47,6 +51,62 @@ export function findBundledNode() {
   }
 }
 
+/** The cap of `ulimit -v` in MiB; undefined without one. Only Linux enforces it. */
+function readAddressCapMib() {
+  if (process.platform !== 'linux') return undefined;
+  try {
+    const bytes = /^Max address space +(\d+)/mu.exec(readFileSync('/proc/self/limits', 'latin1'))?.[1];
+    return bytes && Number(bytes) / 2 ** 20;
+  } catch {
+    return undefined; // A sandbox may hide /proc.
+  }
+}
+
+const addressCapMib = readAddressCapMib();
+const pagesFlag = '--wasm-max-mem-pages';
+
+/** Whether this process has a cap on virtual memory, and lacks the settings for it, which only a new process takes. */
+export const needsCapSettings = addressCapMib !== undefined && !process.execArgv.join().includes(pagesFlag);
+
+/**
+ * The flags and variables under which Node fits into a cap. By default V8 reserves 8 GiB of addresses for each memory of
+ * WebAssembly, and glibc reserves 64 MiB for each thread. No setting changes a result.
+ */
+function settingsFor(capMib) {
+  const nodeMib = 1_400;
+  // A thread has up to four memories that can grow. The fifth share is for its heap and its data.
+  const sharesPerThread = 5;
+  // A larger cap goes in equal parts to more threads and to larger memories.
+  const threads = Math.max(1, Math.floor(Math.sqrt(capMib / 1_900)));
+  const memoryMib = Math.min(4_096, Math.max(48, (capMib - nodeMib) / sharesPerThread / (threads + 1)));
+  const pagesPerMib = 16;
+  return {
+    flags: ['--disable-wasm-trap-handler', `${pagesFlag}=${Math.floor(memoryMib * pagesPerMib)}`],
+    variables: { MALLOC_ARENA_MAX: '1', ORRERY_THREADS_MAX: String(threads) },
+  };
+}
+
+/** The exit code of the verdict `aborted`. */
+const abortedCode = 26;
+/** Node ends with one of these when it gets no memory in a place where it cannot throw. */
+const fatalSignals = new Set(['SIGABRT', 'SIGTRAP', 'SIGSEGV', 'SIGILL', 'SIGBUS']);
+
+/** Names the limit that has probably ended a process, which then cannot say so itself. Gives the exit code for it. */
+function explainEnd(code, signal) {
+  const gigabytes = (bytes) => `${(bytes / 1e9).toFixed(1)} GB`;
+  const say = (sentence) => process.stderr.write(`orrery: ${sentence}\n`);
+  if (addressCapMib !== undefined && (code === abortedCode || fatalSignals.has(signal))) {
+    const cap = `\`ulimit -v\` caps the virtual memory of a process at ${gigabytes(addressCapMib * 2 ** 20)}`;
+    say(`${cap}. If memory has run out, raise that cap, or ask the cluster for more.`);
+    return abortedCode;
+  }
+  const limitBytes = process.constrainedMemory?.() || Infinity;
+  if (signal === 'SIGKILL' && limitBytes < totalmem()) {
+    say(`the process was killed, as it is when it exceeds its memory limit of ${gigabytes(limitBytes)}.`);
+  }
+  return code;
+}
+
 /** Runs a Node that is new enough with this process's streams and signals, and ends as it ends. */
 export function runNode(args) {
   if (lacksPermission()) {
@@ -63,7 +123,8 @@ export function runNode(args) {
     );
     return;
   }
-  const child = spawn(nodePath, args, { stdio: 'inherit' });
+  const { flags = [], variables } = addressCapMib === undefined ? {} : settingsFor(addressCapMib);
+  const child = spawn(nodePath, [...flags, ...args], { stdio: 'inherit', env: { ...variables, ...process.env } });
   const release = guardAgainstOwnDeath(child.pid);
   // The child decides what a signal means, so this process must outlive it. A terminal sends Ctrl-C
   // to both processes by itself; passing it on as well would count as a second, impatient Ctrl-C.
@@ -80,8 +141,9 @@ export function runNode(args) {
   });
   child.on('exit', (code, signal) => {
     release();
-    if (signal === null) {
-      process.exitCode = code;
+    const exitCode = explainEnd(code, signal);
+    if (exitCode !== null) {
+      process.exitCode = exitCode;
       return;
     }
     process.removeAllListeners(signal);

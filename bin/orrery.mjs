@@ -4,13 +4,14 @@
  *
  * It is plain JavaScript, because the Node that starts it may be too old to read TypeScript. On an
  * older Node, Bun or Deno it runs itself again under the Node that was installed next to Orrery, with the
- * same arguments, streams and signals, and ends as that process ended. It knows no verb and no flag.
+ * same arguments, streams and signals, and ends as that process ended. It does the same under `ulimit -v`,
+ * which needs flags of Node. It knows no verb and no flag of Orrery.
  */
 import { existsSync } from 'node:fs';
 import module from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { isNewEnough, isNode, refuse, runNode } from './bundled-node.mjs';
+import { isNewEnough, isNode, needsCapSettings, refuse, runNode } from './bundled-node.mjs';
 
 // Arguments are shown to everybody on the machine, and an address with a user in it may hold a
 // password. The title takes their place there.
@@ -26,7 +27,7 @@ if (isUnderPlugAndPlay()) {
     "Orrery needs a node_modules folder, which Yarn's Plug'n'Play does not make: " +
       'run "yarn config set nodeLinker node-modules" and then "yarn install".',
   );
-} else if (isNewEnough) await runHere();
+} else if (isNewEnough && !needsCapSettings) await runHere();
 else runNode([...nodeFlags, launcherPath, ...process.argv.slice(2)]);
 
 /** Whether Yarn resolves the imports of this copy. It does not find the libraries that are bundled in dist. */

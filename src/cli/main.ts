@@ -1,10 +1,11 @@
 /**
  * The command line: arguments in, exit code out.
  *
- * Errors in a command are one or a few plain lines on standard error, with exit code 2. A stack trace appears
- * only when Orrery itself failed, with exit code 1.
+ * Errors in a command are one or a few plain lines on standard error, with exit code 2, or with 26 if the machine
+ * lacked disk, memory or the like. A stack trace appears only when Orrery itself failed, with exit code 1.
  */
 import type { Command } from 'commander';
+import { findAbort } from '../kernel/verdicts/aborts.ts';
 import { diskErrorWords } from '../platform/system-words.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import type { Engine } from '../terminal/engine.ts';
@@ -110,12 +111,7 @@ function oneLine(text: string): string {
 }
 
 /** These errors are known by their names, because importing them would load more modules for --help. */
-const refusalNames: ReadonlySet<string> = new Set([
-  'FolderRefused',
-  'LedgerRefused',
-  'GuidedHuntRefused',
-  'RunAborted',
-]);
+const refusalNames: ReadonlySet<string> = new Set(['FolderRefused', 'LedgerRefused', 'GuidedHuntRefused']);
 
 /** Reports an error to the user and returns its exit code. */
 export function exitCodeOf(error: unknown, argv: readonly string[], terminal: Terminal): number {
@@ -127,10 +123,11 @@ export function exitCodeOf(error: unknown, argv: readonly string[], terminal: Te
     return exitCodes.invalid;
   }
   const isRefusal = error instanceof CommandRefused || refusalNames.has(error.name) || 'isUserMistake' in error;
-  const reason = isRefusal ? error.message : diskErrorWords(error);
+  const abort = findAbort(error);
+  const reason = abort?.message ?? (isRefusal ? error.message : diskErrorWords(error));
   if (reason === undefined) return internalError(error, terminal);
   terminal.words(`orrery: ${reason}`);
-  const outcome = error.name === 'RunAborted' ? 'aborted' : 'invalid';
+  const outcome = abort === undefined ? 'invalid' : 'aborted';
   endUsage(argv, `orrery: ${reason}`, terminal, outcome);
   return exitCodes[outcome];
 }

@@ -30,7 +30,15 @@ import {
 import { ThreadTasks } from './thread-tasks.ts';
 
 const port = present(parentPort, 'the port of a compute thread');
-const { roleFiles, roleNames, servesOneNode = false, line, servesSimulations, modules } = workerData as ThreadData;
+const {
+  roleFiles,
+  roleNames,
+  servesOneNode = false,
+  line,
+  servesSimulations,
+  modules,
+  computing,
+} = workerData as ThreadData;
 const post = (message: FromThread): void => port.postMessage(message);
 // Standard output is for results, so what a user's task prints goes to standard error.
 if (roleFiles.length > 0) Object.assign(console, new console.Console(process.stderr));
@@ -64,6 +72,7 @@ async function serve({ number, task: name, isBuiltIn, input, blobs, spare }: ToT
   const demand = (ref: BlobRef): Uint8Array | undefined =>
     namesBlob(input, ref) ? demandBlob(line, ref, () => post({ kind: 'wants', number, blob: ref.blob })) : undefined;
   if (spare !== undefined) addSpare(spare);
+  computing[0] = number;
   const answer = runTask(
     task,
     input,
@@ -80,6 +89,7 @@ async function serve({ number, task: name, isBuiltIn, input, blobs, spare }: ToT
     },
     servesOneNode ? ownThread : undefined,
   );
+  computing[0] = 0;
   dropSpares();
   if (hasDropped) {
     collectGarbage();

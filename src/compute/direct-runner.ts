@@ -6,13 +6,13 @@
  * blob is named after the task's input instead of its own bytes. That name is unambiguous, because a task is a pure
  * function of its input. The blob is freed when the next round closes, even if its worker still holds the name.
  */
-import type { TaskAnswer, TaskJob, TaskRunner } from '../host/task-runner.ts';
+import type { TaskAnswer, TaskAsker, TaskCaller, TaskJob, TaskRequest, TaskRunner } from '../host/task-runner.ts';
 import { encode, type Value } from '../kernel/codec.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
 import { withPlainMemoryReused } from '../kernel/storage/reused-buffers.ts';
-import { computeLargeTask } from '../platform/watchdog.ts';
+import { withTimeLimit } from '../platform/watchdog.ts';
 import type { BlobRoots } from '../simulator/direct/world.ts';
 import { runTaskOnBorrowedBlobs } from './borrowed-blobs.ts';
 import type { DirectGarbage } from './direct-garbage.ts';
@@ -28,9 +28,7 @@ const heavyWorkMin = 100_000_000;
 const bytesBeforeCollection = 8 * 1024 * 1024;
 
 /** A task that is computed when its answer is first asked for, unless it has gone to a thread by then. */
-interface DeferredTask {
-  readonly task: TaskDefinition;
-  readonly input: Value;
+interface DeferredTask extends TaskRequest {
   onThread?: TaskJob;
   answer?: TaskAnswer | undefined;
 }
@@ -77,16 +75,17 @@ export class DirectRunner implements TaskRunner {
     this.#threads = threads;
   }
 
-  begin(task: TaskDefinition, input: Value): TaskJob {
+  begin(task: TaskDefinition, input: Value, _caller?: TaskCaller, asker?: TaskAsker): TaskJob {
     const digest = this.#digestOf([task.name, task.version, task.decidingPartOf?.(input) ?? input]);
     const isHeavy = task.work(input) >= heavyWorkMin;
-    const deferred = this.#tasksOfRound.get(digest) ?? { task, input };
+    const deferred = this.#tasksOfRound.get(digest) ?? { task, input, asker };
     if (isHeavy && !this.#tasksOfRound.has(digest)) this.#heavy.add(deferred);
     this.#tasksOfRound.set(digest, deferred);
-    return {
+    const job: TaskJob = {
       answer: () => (deferred.answer ??= isHeavy ? this.#answerHeavy(deferred) : this.#answerLight(deferred, digest)),
       ready: () => deferred.onThread?.ready() ?? Promise.resolve(),
     };
+    return withTimeLimit(job, deferred, false);
   }
 
   #digestOf(value: Value): string {
@@ -114,21 +113,21 @@ export class DirectRunner implements TaskRunner {
   #computeHere(task: TaskDefinition, input: Value, putTransient?: Write): TaskAnswer {
     const blobs = this.#blobs;
     const mayBorrow = task.keepsNoBlobs === true && this.#mayReuse;
-    return computeLargeTask(task.name, () => {
-      if (mayBorrow) return withPlainMemoryReused(() => runTaskOnBorrowedBlobs(task, input, blobs, putTransient));
-      return runTask(task, input, {
-        sha256: blobs.sha256,
-        get: (ref) => blobs.get(ref),
-        put: (bytes) => blobs.put(bytes),
-        putTransient,
-      });
+    if (mayBorrow) return withPlainMemoryReused(() => runTaskOnBorrowedBlobs(task, input, blobs, putTransient));
+    return runTask(task, input, {
+      sha256: blobs.sha256,
+      get: (ref) => blobs.get(ref),
+      put: (bytes) => blobs.put(bytes),
+      putTransient,
     });
   }
 
   /** A thread gains nothing for a task that is alone, such as the evaluation of a round, so only several go there. */
   #answerHeavy(deferred: DeferredTask): TaskAnswer | undefined {
     if (this.#threads !== undefined && this.#heavy.size > 1) {
-      for (const other of this.#heavy) other.onThread = this.#threads.begin(other.task, other.input);
+      for (const other of this.#heavy) {
+        other.onThread = this.#threads.begin(other.task, other.input, undefined, other.asker);
+      }
       this.#heavy.clear();
     }
     if (deferred.onThread !== undefined) return deferred.onThread.answer();

@@ -5,10 +5,9 @@
  * hundred megabytes, and with fifty such processes on a machine no processor is idle anyway. A node receives nothing
  * while it computes; a training step takes some hundredths of a second. Only large resident tasks get a thread.
  */
-import type { TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 import { startBackends } from './backends.ts';
-import { runTask } from './inline-runner.ts';
 import { inlineRunnerOfOneNode } from './task-runners.ts';
 import type { ThreadPool } from './threads.ts';
 
@@ -21,15 +20,11 @@ export function ownThreadRunners(pool: ThreadPool): (blobs: BlobStore) => TaskRu
   return (blobs) => {
     const inline = inlineRunnerOfOneNode(blobs);
     return {
-      begin(task, input) {
-        if (task.small(input)) return inline.begin(task, input);
-        if (task.isResident === true) return pool.runner(blobs).begin(task, input);
-        let answer: TaskAnswer | undefined;
-        started ??= startBackends();
-        const done = started.then(() => {
-          answer = runTask(task, input, blobs);
-        });
-        return { answer: () => answer, ready: () => done };
+      begin(task, input, caller, asker) {
+        if (task.small(input)) return inline.begin(task, input, caller, asker);
+        if (task.isResident === true) return pool.runner(blobs).begin(task, input, undefined, asker);
+        const job = inline.begin(task, input, caller, asker);
+        return { answer: () => job.answer(), ready: () => (started ??= startBackends()) };
       },
     };
   };

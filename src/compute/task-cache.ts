@@ -71,14 +71,14 @@ export class TaskCache {
     const underWay = new Map<string, SharedJob>();
     const forgetJobs = (): void => underWay.clear();
     return {
-      begin: (task, input, caller) => {
+      begin: (task, input, caller, asker) => {
         caller?.signal?.addEventListener('abort', forgetJobs);
-        if (task.isResident === true) return runner.begin(task, input, caller);
+        if (task.isResident === true) return runner.begin(task, input, caller, asker);
         const key = toHex(this.#options.sha256(encode([task.name, task.version, numberOf(task.run), input])));
         let shared = this.#finished(key) ?? underWay.get(key);
         if (shared === undefined) {
           this.misses += 1;
-          shared = sharedJob(runner.begin(task, input, caller), blobs, (result) => {
+          shared = sharedJob(runner.begin(task, input, caller, asker), blobs, (result) => {
             underWay.delete(key);
             this.#keep(key, result);
           });

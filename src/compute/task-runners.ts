@@ -8,6 +8,7 @@ import { dropSpares } from '../kernel/storage/reused-buffers.ts';
 import { availableMemoryBytes } from '../platform/memory.ts';
 import { ownModule } from '../platform/own-processes.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { withTimeLimit } from '../platform/watchdog.ts';
 import type { OwnRole } from '../scenario/roles/role-files.ts';
 import { InlineRunner } from './inline-runner.ts';
 import { TaskCache } from './task-cache.ts';
@@ -36,7 +37,9 @@ export function computeThreads(
   roleNames?: readonly string[],
 ): ThreadPool {
   const entry = ownModule('./compute-thread', import.meta.url);
-  return new ThreadPool(size, entry, { roleFiles, roleNames, servesOneNode });
+  // The launcher sets this variable under `ulimit -v`.
+  const sizeMax = Number(process.env['ORRERY_THREADS_MAX']) || Infinity;
+  return new ThreadPool(Math.min(size, sizeMax), entry, { roleFiles, roleNames, servesOneNode });
 }
 
 interface BorrowedThreads {
@@ -95,16 +98,21 @@ function runnerByWork(pool: ThreadPool, blobs: BlobStore): TaskRunner {
     lightRunner = await startLightRunner(blobs);
   };
   return {
-    begin(task, input, caller) {
+    begin(task, input, caller, asker) {
       const isLight = task.hasReliableWork === true && pool.lendsBlobsTo(task) && task.work(input) < lightWorkMax;
-      if (!isLight) return threads.begin(task, input, caller);
-      if (lightRunner !== undefined) return lightRunner.begin(task, input, caller);
+      if (!isLight) return threads.begin(task, input, caller, asker);
+      if (lightRunner !== undefined) return lightRunner.begin(task, input, caller, asker);
 
-      const job = threads.begin(task, input, caller);
+      const job = threads.begin(task, input, caller, asker);
       return { answer: () => job.answer(), ready: () => job.ready().then(countWait) };
     },
   };
 }
+
+/** A user's task may be endless, however little work it states. */
+const limitSmallTasks = (inline: InlineRunner): TaskRunner => ({
+  begin: (task, input, _caller, asker) => withTimeLimit(inline.begin(task, input), { task, input, asker }, true),
+});
 
 /** Makes runners that put results into the blob store of their caller. All of them share one cache of results. */
 export function cachedRunners(
@@ -112,9 +120,11 @@ export function cachedRunners(
   cache = taskMemory(singleRunBytesMax),
 ): (blobs: BlobStore) => TaskRunner {
   return (blobs) => {
-    const inline = new InlineRunner(blobs);
+    const inline = limitSmallTasks(new InlineRunner(blobs));
     const cached = cache.over(runnerByWork(pool, blobs), blobs);
-    return { begin: (task, input, caller) => (task.small(input) ? inline : cached).begin(task, input, caller) };
+    return {
+      begin: (task, input, caller, asker) => (task.small(input) ? inline : cached).begin(task, input, caller, asker),
+    };
   };
 }
 
@@ -123,7 +133,7 @@ export function cachedRunners(
  * little memory to justify a garbage collection.
  */
 export const inlineRunnerOfOneNode = (blobs: BlobStore): TaskRunner =>
-  new InlineRunner(blobs, { availableBytes: availableMemoryBytes, dropped: () => {} });
+  limitSmallTasks(new InlineRunner(blobs, { availableBytes: availableMemoryBytes, dropped: () => {} }));
 
 /**
  * Runners for a process with one node. A resident task caches its own data, so its answers are neither hashed nor
@@ -136,8 +146,8 @@ export function runnersOfOneNode(pool: ThreadPool): (blobs: BlobStore) => TaskRu
     const direct = pool.runner(blobs);
     const cached = cachedOver(blobs);
     return {
-      begin: (task, input, caller) =>
-        (task.small(input) ? inline : task.isResident === true ? direct : cached).begin(task, input, caller),
+      begin: (task, input, caller, asker) =>
+        (task.small(input) ? inline : task.isResident === true ? direct : cached).begin(task, input, caller, asker),
     };
   };
 }

@@ -25,6 +25,8 @@ export interface ThreadData extends ThreadSetup {
   /** See `ThreadPool.serveSimulations`. */
   readonly servesSimulations: boolean;
   readonly modules: WideModules;
+  /** Shared with the pool: the number of the job that the thread computes, or 0. */
+  readonly computing: Float64Array;
 }
 
 /** Bytes with their name, so that they are hashed once. */
@@ -75,8 +77,8 @@ export class ThreadFailure extends Error {
   override readonly name = 'ThreadFailure';
   readonly kind: 'crashed' | 'unavailable';
 
-  constructor(kind: 'crashed' | 'unavailable', message: string) {
-    super(message);
+  constructor(kind: 'crashed' | 'unavailable', message: string, options?: ErrorOptions) {
+    super(message, options);
     this.kind = kind;
   }
 }

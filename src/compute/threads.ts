@@ -2,17 +2,23 @@
  * A pool of worker threads that compute tasks while the event loop goes on.
  *
  * The results do not depend on which thread computes a task, or when: an answer is a pure function of the task and its
- * input. Large blobs are in shared memory, so that reading them needs no copy. When a thread dies, every waiting job is
- * rejected and the run ends as `crash` instead of hanging. Resident tasks all go to the first thread.
+ * input. Large blobs are in shared memory, so that reading them needs no copy. When a thread dies, or a task reaches its
+ * time limit, every waiting job is rejected, so that the run ends instead of hanging. Resident tasks all go to the first thread.
  */
 import type { Worker } from 'node:worker_threads';
-import type { TaskJob, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
-import type { Value } from '../kernel/codec.ts';
+import {
+  taskSecondsMax,
+  type TaskJob,
+  type TaskAnswer,
+  type TaskRequest,
+  type TaskRunner,
+} from '../host/task-runner.ts';
 import { builtInTasks, type TaskDefinition } from '../kernel/node/tasks.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
 import { adoptBuffer, releaseBuffer, takeSpare } from '../kernel/storage/reused-buffers.ts';
 import { isModulePath } from '../kernel/user-code/modules.ts';
 import { startOwnThread } from '../platform/own-processes.ts';
+import { slowTaskError } from '../platform/watchdog.ts';
 import { wideModules } from './backends.ts';
 import { collectSoonAfter, eventLoopGarbage } from './blob-garbage.ts';
 import { openBlobLine, supplyBlob, type BlobLine } from './blobs-on-demand.ts';
@@ -29,12 +35,10 @@ import {
   type ToThread,
 } from './thread-messages.ts';
 
-interface Waiting {
+interface Waiting extends TaskRequest {
   readonly number: number;
-  readonly task: string;
   /** See `ToThread`. */
   readonly isBuiltIn: boolean;
-  readonly input: Value;
   readonly blobs: BlobStore;
   /**
    * The blobs of the input. The job holds them because its node may die, and the store drop them, before it
@@ -46,6 +50,8 @@ interface Waiting {
   readonly signal: AbortSignal | undefined;
   answer: TaskAnswer | undefined;
   stored: boolean;
+  /** For how long a thread has been seen to compute it. */
+  computedMs: number;
   readonly done: () => void;
   readonly failed: (error: Error) => void;
   readonly promise: Promise<void>;
@@ -56,6 +62,9 @@ const aheadPerThread = 2;
 
 /** A resident task gets blobs up to this size in advance: copying one takes less time than asking for it. */
 const sentAlongBytesMax = 32 * 1024;
+
+/** How often the pool looks at what a thread computes. It counts these looks, so a suspended process loses no time. */
+const lookEveryMs = 250;
 
 export class ThreadPool {
   readonly #setup: ThreadSetup;
@@ -94,7 +103,7 @@ export class ThreadPool {
 
   /** A runner that puts results into `blobs`. */
   runner(blobs: BlobStore): TaskRunner {
-    return { begin: (task, input, caller) => this.#begin(task, input, blobs, caller?.signal) };
+    return { begin: (task, input, caller, asker) => this.#begin({ task, input, asker }, blobs, caller?.signal) };
   }
 
   /** Ends the threads that have an aborted job. Their other jobs begin again. */
@@ -125,7 +134,7 @@ export class ThreadPool {
     return task.keepsNoBlobs === true && this.#servesSimulations && this.#isBuiltIn(task);
   }
 
-  #begin(task: TaskDefinition, input: Value, blobs: BlobStore, signal: AbortSignal | undefined): TaskJob {
+  #begin({ task, input, asker }: TaskRequest, blobs: BlobStore, signal: AbortSignal | undefined): TaskJob {
     signal?.addEventListener('abort', this.#dropAborted);
     this.#number += 1;
     const inputBlobs: [BlobRef, Uint8Array][] = [];
@@ -139,7 +148,8 @@ export class ThreadPool {
     promise.catch(() => {}); // The caller gets the rejection when it waits; until then it must not count as unhandled.
     const waiting: Waiting = {
       number: this.#number,
-      task: task.name,
+      task,
+      asker,
       isBuiltIn,
       input,
       blobs,
@@ -148,6 +158,7 @@ export class ThreadPool {
       signal,
       answer: undefined,
       stored: false,
+      computedMs: 0,
       done: resolve,
       failed: reject,
       promise,
@@ -179,10 +190,10 @@ export class ThreadPool {
     this.#threads.get(thread)!.add(waiting);
     const { number, task, isBuiltIn, input } = waiting;
     const blobs = sentAlong.map(([ref, bytes]) => [ref, this.#share(bytes)] as const);
-    const taken = takeSpare(this.#reusableLengths.get(task) ?? 0);
+    const taken = takeSpare(this.#reusableLengths.get(task.name) ?? 0);
     // A direct run leaves spares of plain memory, which a message would only copy.
     const spare = taken?.buffer instanceof SharedArrayBuffer ? taken : undefined;
-    const message: ToThread = { number, task, isBuiltIn, input, blobs, spare };
+    const message: ToThread = { number, task: task.name, isBuiltIn, input, blobs, spare };
     thread.postMessage(message, buffersToMove(blobs));
   }
 
@@ -211,19 +222,35 @@ export class ThreadPool {
     const { near, far: line } = openBlobLine();
     const servesSimulations = this.#servesSimulations;
     const modules = servesSimulations ? wideModules() : [];
-    const workerData: ThreadData = { ...this.#setup, line, servesSimulations, modules };
+    const computing = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT));
+    const workerData: ThreadData = { ...this.#setup, line, servesSimulations, modules, computing };
     const thread = startOwnThread(this.#entry, { workerData, transferList: [line.port] });
     this.#threads.set(thread, new Set());
     thread.on('message', (message: FromThread) => this.#answered(thread, near, message));
     thread.on('error', (error) =>
-      this.#fail(new ThreadFailure('crashed', `a compute thread failed: ${String(error)}`)),
+      this.#fail(new ThreadFailure('crashed', `a compute thread failed: ${String(error)}`, { cause: error })),
     );
+    const looking = setInterval(() => this.#countTime(thread, computing[0]!), lookEveryMs).unref();
     thread.on('exit', (code) => {
+      clearInterval(looking);
       if (!this.#closed && this.#threads.has(thread)) {
         this.#fail(new ThreadFailure('crashed', `a compute thread ended with code ${code} in the middle of a run`));
       }
     });
     return thread;
+  }
+
+  /** Ends a thread whose job has reached its time limit. */
+  #countTime(thread: Worker, number: number): void {
+    const job = [...(this.#threads.get(thread) ?? [])].find((waiting) => waiting.number === number);
+    if (job === undefined || (job.isBuiltIn && job.asker?.timeoutUs === undefined)) return;
+
+    const secondsMax = taskSecondsMax(job);
+    if (job.computedMs >= secondsMax * 1_000) {
+      this.#fail(slowTaskError(job, secondsMax));
+      void thread.terminate();
+    }
+    job.computedMs += lookEveryMs;
   }
 
   #answered(thread: Worker, line: BlobLine, message: FromThread): void {
@@ -250,10 +277,10 @@ export class ThreadPool {
 
   /** Lets a simulation reuse a blob that `task` has made. A user's model or strategy might keep a view of it. */
   #adopt({ task, isBuiltIn }: Waiting, bytes: Uint8Array | undefined): void {
-    this.#reusableLengths.delete(task);
+    this.#reusableLengths.delete(task.name);
     if (bytes === undefined || !this.#servesSimulations || !isBuiltIn) return;
     adoptBuffer(bytes);
-    this.#reusableLengths.set(task, bytes.length);
+    this.#reusableLengths.set(task.name, bytes.length);
   }
 
   #fail(error: Error): void {

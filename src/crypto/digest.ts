@@ -31,7 +31,7 @@ const shortBytesMax = 1_024;
 let loaded: { readonly hasher: Hasher; readonly buffer: Uint8Array } | undefined;
 
 function load(): NonNullable<typeof loaded> {
-  const memory = new WebAssembly.Memory({ initial: 1 });
+  const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
   const hasher = loadWasm<Hasher>(sha256Code, memory);
   return { hasher, buffer: new Uint8Array(memory.buffer) };
 }

@@ -7,6 +7,7 @@
  */
 import { hash } from 'node:crypto';
 import { basename } from 'node:path';
+import { exitCodes } from '../judge/verdict.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { posixShellWord } from '../kernel/text/plain-words.ts';
 import { addressAt, type NodePlace } from '../live/node/node-address.ts';
@@ -153,6 +154,7 @@ Environment=${Object.entries(nodeEnvironment)
 EnvironmentFile=-%E/orrery/${unitName({ wholeFolder })}.env
 ExecStart=${programWords(node)} ${entry} node --config "${inQuotes(wholeFolder)}/${host}/%i/node.yaml"
 Restart=on-failure
+RestartPreventExitStatus=${exitCodes.stalled}
 RestartSec=2
 TimeoutStopSec=${stopSeconds}
 MemoryMax=${memoryMib}M

@@ -5,8 +5,12 @@
  */
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { limits } from '../kernel/limits.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
-import { roleTitleOf } from '../kernel/user-code/modules.ts';
+import { blobBytesIn } from '../kernel/storage/blobs.ts';
+import { microsPerSecond, type Micros } from '../kernel/time.ts';
+import { isModulePath, roleTitleOf } from '../kernel/user-code/modules.ts';
+import type { Abort } from '../kernel/verdicts/aborts.ts';
 
 /** The answer of a task: its result, or why it was refused. */
 export type TaskAnswer = { readonly result: Value } | { readonly refused: string };
@@ -33,10 +37,63 @@ export interface TaskCaller {
   readonly signal?: AbortSignal;
 }
 
+/** What decides how much real time the tasks of a scenario may take. */
+export interface TaskLimit {
+  /** The scenario's `limits.taskTimeout`. */
+  readonly timeoutUs?: Micros | undefined;
+  readonly hasOwnCode?: boolean;
+}
+
+/** Who has asked for a task, and for how long it may run. */
+export interface TaskAsker extends TaskLimit {
+  readonly node: NodeId;
+}
+
+/** A task with its input and its asker. */
+export interface TaskRequest {
+  readonly task: TaskDefinition;
+  readonly input: Value;
+  readonly asker: TaskAsker | undefined;
+}
+
+/**
+ * The real time that a task may need because of its size, in seconds. `work` misses what a user's code spends on each
+ * row, so the bytes of the input count too.
+ */
+export function allowanceSecondsOf({ task, input, asker }: TaskRequest): number {
+  const bytes = asker?.hasOwnCode === true ? blobBytesIn(input) : 0;
+  return task.work(input) / limits.taskOperationsPerSecondMin + bytes / limits.taskBytesPerSecondMin;
+}
+
+/** The real time after which a task counts as endless. Orrery's own tasks end, so by default they have no limit. */
+export function taskSecondsMax(request: TaskRequest): number {
+  const { timeoutUs, hasOwnCode = false } = request.asker ?? {};
+  if (timeoutUs !== undefined) return timeoutUs / microsPerSecond;
+  return hasOwnCode ? limits.taskSecondsOfAnySize + Math.floor(allowanceSecondsOf(request)) : Infinity;
+}
+
+/** Such as `the job solved (steps.ts:5) of device-00`, or `the task learning/train with ./model.ts of worker-00`. */
+export function describeTask({ task, input, asker }: TaskRequest): string {
+  const modules = [...new Set(listModules(input, moduleDepthMax))];
+  const ownCode = modules.length === 0 ? '' : ` with ${modules.join(' and ')}`;
+  return `${task.title ?? `the task ${task.name}`}${ownCode}${asker === undefined ? '' : ` of ${asker.node}`}`;
+}
+
+/** An input names a user's model, rule or strategy in one of its first levels. */
+const moduleDepthMax = 3;
+
+function listModules(value: unknown, depth: number): string[] {
+  if (typeof value === 'string') return isModulePath(value) ? [value] : [];
+  if (depth === 0 || typeof value !== 'object' || value === null || 'length' in value) return [];
+  return Object.values(value).flatMap((part) => listModules(part, depth - 1));
+}
+
 /** Runs tasks: in threads, in this thread, or from a cache. */
 export interface TaskRunner {
-  /** A simulated world also names the `node` that asks, for a runner that watches the tasks. */
-  begin(task: TaskDefinition, input: Value, caller?: TaskCaller, node?: NodeId): TaskJob;
+  /** Without an `asker`, the task has no time limit. */
+  begin(task: TaskDefinition, input: Value, caller?: TaskCaller, asker?: TaskAsker): TaskJob;
+  /** Trouble of the real machine that has failed a task. A live node that crashes after it is aborted. */
+  trouble?(): Abort | undefined;
   /**
    * After an erasure at a live node, ends the processes of its program, including the processes of earlier
    * incarnations. The simulator names the `node`, and then only the processes of a packed program that no other node

@@ -81,7 +81,7 @@ interface Philox {
   mix(word0: number, word1: number, word2: number, word3: number, keyLow: number, keyHigh: number): void;
 }
 
-const memory = new WebAssembly.Memory({ initial: 1 });
+const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
 const { mix } = loadWasm<Philox>(philoxCode, memory);
 /** The result of the latest call of `mix`. */
 const mixed = new Uint32Array(memory.buffer, 0, 4);

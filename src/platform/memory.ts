@@ -1,8 +1,9 @@
 /** The memory of this process, as the operating system sees it. */
 import { freemem } from 'node:os';
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { limits } from '../kernel/limits.ts';
+import { createAbort, RunAborted } from '../kernel/verdicts/aborts.ts';
 
 /**
  * What the machine has free, within the limit of a container. `process.availableMemory` would count the container's
@@ -11,6 +12,26 @@ import { limits } from '../kernel/limits.ts';
 export function availableMemoryBytes(): number {
   const limit = process.constrainedMemory();
   return Math.max(0, Math.min(freemem(), limit > 0 ? limit - process.memoryUsage.rss() : Infinity));
+}
+
+/** V8's limit includes the young generation, which holds nothing for long. */
+const youngBytesMax = 192 * 2 ** 20;
+
+/** How many bytes of lasting objects this thread's heap can hold. */
+export function heapRoomBytes(): number {
+  const limitBytes = getHeapStatistics().heap_size_limit;
+  return Math.max(limitBytes - youngBytesMax, limitBytes / 2);
+}
+
+/** Throws `RunAborted` if the heap is nearly full. A moment later V8 would end the process, without a verdict. */
+export function requireHeapRoom(): void {
+  const isFull = (share: number): boolean => getHeapStatistics().used_heap_size > share * heapRoomBytes();
+  if (!isFull(0.9)) return;
+  collectGarbage();
+  // The lower share keeps the next collection some time away.
+  if (!isFull(0.85)) return;
+  const heap = `${Math.round(heapRoomBytes() / 2 ** 20)} MiB, which NODE_OPTIONS=--max-old-space-size=MIB sets`;
+  throw new RunAborted(createAbort('heap', `the run has filled its heap of ${heap}`));
 }
 
 let collect: NodeJS.GCFunction | undefined = globalThis.gc;

@@ -21,10 +21,18 @@ export function forkOwn(entry: URL, parameters: readonly string[], options: Fork
 }
 
 /** The words of a command that starts the module. */
-export const ownCommandWords = (entry: URL): string[] => [process.execPath, ...preloads, fileURLToPath(entry)];
+export const ownCommandWords = (entry: URL): string[] => [
+  process.execPath,
+  ...preloads,
+  ...wasmFlags,
+  fileURLToPath(entry),
+];
 
 /** The flags by which the user has chosen how Node compiles WebAssembly. */
 export const wasmFlags: readonly string[] = process.execArgv.filter((flag) => /^--[\w-]*(?:wasm|liftoff)/u.test(flag));
+
+/** By default V8 reserves 512 MiB of addresses for the code of each thread, which count against `ulimit -v`. */
+export const threadLimits = { codeRangeSizeMb: 64 } as const;
 
 /** The thread has the path of `entry` in `process.argv[1]`, where users' modules look for the main module. */
 export function startOwnThread(entry: URL, options: WorkerOptions): Worker {
@@ -32,5 +40,5 @@ export function startOwnThread(entry: URL, options: WorkerOptions): Worker {
     const { importModule } = await import(${JSON.stringify(loader)});
     await importModule(${JSON.stringify(entry)});`;
   const start = new URL(`data:text/javascript,${encodeURIComponent(program)}`);
-  return new Worker(start, { ...options, argv: [fileURLToPath(entry)] });
+  return new Worker(start, { ...options, resourceLimits: threadLimits, argv: [fileURLToPath(entry)] });
 }

@@ -1,16 +1,27 @@
 /**
- * A watchdog for steps that never end: `while (true)` in a role would block the event loop forever.
+ * A watchdog for steps and tasks that never end: `while (true)` in a role would block the event loop forever.
  *
  * The loop runs synchronously, so only another thread can stop it; node:vm has one. A slice of the loop lasts
  * about 20 ms, so a slice that reaches this limit is stuck in one step.
  */
 import { Script } from 'node:vm';
+import {
+  allowanceSecondsOf,
+  describeTask,
+  taskSecondsMax,
+  type TaskAnswer,
+  type TaskJob,
+  type TaskRequest,
+} from '../host/task-runner.ts';
 import { disarmAfterTermination } from '../host/tripwires.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { createAbort, RunAborted } from '../kernel/verdicts/aborts.ts';
 
 /** The time after which a slice of the loop counts as stuck. */
 export const stuckSecondsMax = 30;
+
+/** The longest time-out of node:vm, about 50 days. */
+const timeoutMsMax = 2 ** 32 - 1;
 
 const slot = Symbol.for('orrery.watched');
 const call = new Script(`globalThis[Symbol.for('orrery.watched')]()`);
@@ -27,16 +38,52 @@ interface StuckStep {
 export const stuckStep: StuckStep = { explain: undefined, secondsMax: 0, countPauses: () => 0 };
 
 /** The watchdog runs no `finally`, so this still names the task that it has stopped. */
-let largeTask: string | undefined;
+let taskUnderWay: TaskRequest | undefined;
 
-/** Computes a task that a single run would give to a thread. If the watchdog stops it, it was slow and not stuck. */
-export function computeLargeTask<T>(name: string, compute: () => T): T {
-  largeTask = name;
-  try {
-    return compute();
-  } finally {
-    largeTask = undefined;
-  }
+/** The error for a task that has reached its time limit. */
+export function slowTaskError(request: TaskRequest, secondsMax: number): RunAborted {
+  return new RunAborted(createAbort('slowTask', `${describeTask(request)} did not end within ${secondsMax} s`));
+}
+
+/**
+ * Adds the time limit to a job that computes on this thread when its answer is asked for.
+ *
+ * A short task runs within the slice that asks, and shares its limit, because a watchdog of its own would cost a thread.
+ * A long task leaves the slice without an answer, and is computed while the run waits for it.
+ */
+export function withTimeLimit(job: TaskJob, request: TaskRequest, isSmall: boolean): TaskJob {
+  const { timeoutUs, hasOwnCode = false } = request.asker ?? {};
+  if (isSmall && !hasOwnCode) return job;
+
+  const isLong = (): boolean => timeoutUs !== undefined || (!isSmall && allowanceSecondsOf(request) > stuckSecondsMax);
+  const compute = (): TaskAnswer | undefined => {
+    taskUnderWay = request;
+    try {
+      return job.answer();
+    } finally {
+      taskUnderWay = undefined;
+    }
+  };
+  const computeAlone = (): TaskAnswer | undefined => {
+    const secondsMax = taskSecondsMax(request);
+    return secondsMax === Infinity ? job.answer() : watched(compute, secondsMax);
+  };
+  let stage: 'begun' | 'deferred' | 'computed' = 'begun';
+  return {
+    answer() {
+      if (stage === 'computed') return compute();
+      if (stuckStep.secondsMax === 0) return computeAlone();
+      stage = isLong() ? 'deferred' : 'computed';
+      return stage === 'deferred' ? undefined : compute();
+    },
+    async ready() {
+      if (stage === 'deferred') {
+        computeAlone();
+        stage = 'computed';
+      }
+      await job.ready();
+    },
+  };
 }
 
 const stuckWords = 'a step did not end within';
@@ -66,14 +113,12 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
   const usageBefore = threadCpuUsage();
   const pausesBefore = stuckStep.countPauses();
   try {
-    return call.runInThisContext({ timeout: secondsMax * 1_000 }) as T;
+    return call.runInThisContext({ timeout: Math.min(timeoutMsMax, Math.ceil(secondsMax * 1_000)) }) as T;
   } catch (error) {
     if ((error as { code?: unknown }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-    if (largeTask !== undefined) {
-      const abort = createAbort('slowTask', `the task ${largeTask} took more than ${secondsMax} s of real time`);
-      largeTask = undefined;
-      throw new RunAborted(abort);
-    }
+    const task = taskUnderWay;
+    taskUnderWay = undefined;
+    if (task !== undefined) throw slowTaskError(task, secondsMax);
     const { node, role, event } = disarmAfterTermination() ?? { node: '', role: '', event: '' };
     const who = node === '' ? 'the loop itself' : `${node} (role ${role}) on the event ${event}`;
     const wasPaused = stuckStep.countPauses() > pausesBefore;

@@ -32,7 +32,7 @@ import { watchRunner, type MergeWatch } from '../scenario/merge-watch.ts';
 import { prepare, type Prepared, type Supplies } from '../scenario/prepare.ts';
 import { listFinalReads, loadJudges } from '../scenario/properties/ready-properties.ts';
 import type { Registry } from '../scenario/registry.ts';
-import { startSeedOf, type ResolvedScenario } from '../scenario/resolved.ts';
+import { startSeedOf, taskLimitOf, type ResolvedScenario } from '../scenario/resolved.ts';
 import { hasAttacker } from '../simulator/faults/attackers.ts';
 import { CachingSigner } from '../simulator/node/signing.ts';
 import { decodeRecording, recordingName, type Recording } from '../simulator/playback/recording.ts';
@@ -164,6 +164,7 @@ export function worldOptionsOf(
     buggify,
     virtualTimeMaxUs,
     eventsMax,
+    taskLimit: taskLimitOf(scenario),
     stalledAfterUs,
     stallsWhenCertain: scenario.stallsWhenCertain,
     ownRoles: new Set(Object.keys(scenario.roles)),
@@ -258,6 +259,8 @@ class RunningScenario {
     return makeWorld({
       ...worldOptionsOf(this.#scenario, registry, this.#prepared, this.#ports),
       ...owners,
+      // A task that is stopped in the debugger may take any time.
+      ...(this.#ports.watched === undefined && { taskLimit: undefined }),
       runner: mergeWatch === undefined ? runner : watchRunner(runner, this.#blobs, mergeWatch),
       blobs: this.#blobs,
       signer,

@@ -497,13 +497,14 @@ function withoutUnexploredKeys(scenario: ResolvedScenario, registry: Registry): 
 
 function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared): TraceHeader {
   // Paths differ between the scenario's own file and the resolved one; a role's name and a recording's digest are
-  // enough. The stall limit does not affect the events of a run. Where the date of consents does, it is among the data.
+  // enough. The limits of stalls and tasks affect no event. Where the date of consents does, it is among the data.
   const {
     world: _,
     recording: __,
     dataFolder: ___,
     stalledAfterUs: ____,
     stallsWhenCertain: _certain,
+    taskTimeoutUs: _timeout,
     programFolder: _____,
     lines: _lines,
     consentDate: _date,

@@ -127,9 +127,9 @@ function recordInto(results: Results, runnerFor: RunnerFor): RunnerFor {
   return (blobs) => {
     const runner = runnerFor(blobs);
     return {
-      begin(task, input, caller) {
+      begin(task, input, caller, asker) {
         const key = keyOf((begun += 1), task.name, input);
-        const job = runner.begin(task, input, caller);
+        const job = runner.begin(task, input, caller, asker);
         return {
           ready: () => job.ready(),
           answer() {

@@ -11,6 +11,7 @@ import { useStepper } from '../host/step.ts';
 import { RunAborted } from '../kernel/verdicts/aborts.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
 import { gunzipData } from '../platform/gunzip.ts';
+import { requireHeapRoom } from '../platform/memory.ts';
 import { primitivesNode } from '../platform/primitives.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { AnswersInFolder, AnswersInMemory, type Answers } from '../platform/subprocesses/kept-answers.ts';
@@ -81,7 +82,7 @@ export async function simulateScenario(
       ...(folder === undefined ? {} : { recorder: recorderOf(folder, options) }),
       mergeWatch: folder && (await startAttackWatch(scenario, registry)),
       // A step that is stopped in the debugger may take any time.
-      ...(options.breakPoint === undefined ? { watched } : {}),
+      ...(options.breakPoint === undefined ? { watched: watchedWithHeap } : {}),
       pure: options.pure ?? false,
       wire: options.wire,
     });
@@ -98,6 +99,11 @@ export async function simulateScenario(
     collector.stop();
     await giveBack();
   }
+}
+
+function watchedWithHeap<T>(slice: () => T): T {
+  requireHeapRoom();
+  return watched(slice);
 }
 
 /** Executes a run, which may read or write the results of its tasks in place of a program's `answers`. */

@@ -22,7 +22,7 @@ import { maskFinding } from '../platform/masking.ts';
 import { primitivesNode } from '../platform/primitives.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { AnswersInMemory } from '../platform/subprocesses/kept-answers.ts';
-import { computeLargeTask, watched } from '../platform/watchdog.ts';
+import { watched, withTimeLimit } from '../platform/watchdog.ts';
 import type { MergeWatch } from '../scenario/merge-watch.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -181,12 +181,11 @@ export class TrialRunner {
     const inline = new InlineRunner(blobs);
     const cached = this.#cache.over(inline, blobs);
     return {
-      begin(task, input) {
+      begin(task, input, _caller, asker) {
         const isSmall = task.small(input);
         const isCheap = isSmall && blobBytesIn(input) < cachedInputBytesMin;
         const job = (isCheap ? inline : cached).begin(wrapTask?.(task) ?? task, input);
-        if (isSmall) return job;
-        return { ready: () => job.ready(), answer: () => computeLargeTask(task.name, () => job.answer()) };
+        return withTimeLimit(job, { task, input, asker }, isSmall);
       },
     };
   }

@@ -75,8 +75,8 @@ export type FirstAttackRounds = ReadonlyMap<NodeId, number>;
 export function watchRunner(runner: TaskRunner, blobs: BlobStore, watch: MergeWatch): TaskRunner {
   return {
     clear: (node) => runner.clear?.(node),
-    begin(task, input, caller, node = '') {
-      const job = runner.begin(task, input, caller, node);
+    begin(task, input, caller, asker) {
+      const job = runner.begin(task, input, caller, asker);
       let isSeen = false;
       return {
         ready: () => job.ready(),
@@ -84,7 +84,7 @@ export function watchRunner(runner: TaskRunner, blobs: BlobStore, watch: MergeWa
           const answer = job.answer();
           if (answer === undefined || isSeen) return answer;
           isSeen = true;
-          watch.see({ node, task, input, answer }, (ref) => blobs.get(ref));
+          watch.see({ node: asker?.node ?? '', task, input, answer }, (ref) => blobs.get(ref));
           return answer;
         },
       };

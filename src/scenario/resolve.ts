@@ -40,7 +40,13 @@ import { dataFolderKey, isVaryingSeed, listSeedKeys, vocabularyOf, youngerKey, t
 import type { ResolveContext } from './resolve-context.ts';
 import { isLiveWorld, type ResolvedScenario, type WarmStart } from './resolved.ts';
 import { codeFiles, versionFilesIn, withOptionsOfVersions, wrongWithVersion } from './roles/role-versions.ts';
-import { eventsDefault, resolveCertainStall, resolveStalledAfter, resolveVirtualTime } from './run-limits.ts';
+import {
+  eventsDefault,
+  resolveCertainStall,
+  resolveStalledAfter,
+  resolveTaskTimeout,
+  resolveVirtualTime,
+} from './run-limits.ts';
 import { applyKeptValues, digestSettings, listDefaults, type KeptDefaults } from './stored/kept-defaults.ts';
 import { rewriteStored, type Rewritten } from './stored/rewrite.ts';
 import { decodeSource } from './text/decode-source.ts';
@@ -252,6 +258,7 @@ class Resolver {
       eventsMax: words.limits?.events ?? eventsDefault,
       stalledAfterUs: resolveStalledAfter(words, this.#options.stalledAfterUs === null, this.#report),
       ...resolveCertainStall(words, context),
+      ...resolveTaskTimeout(words, this.#report),
     };
     checkDatagrams(scenario, vocabulary, this.#report);
     checkPrograms(scenario, this.#options.isDeployed === true, this.#registry, this.#report);

@@ -6,6 +6,7 @@ import type { OptionValues } from '../authoring/actors/adversaries/options.ts';
 import type { CallPlan } from '../faults/calls/plan.ts';
 import type { Environment } from '../faults/environment.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
+import type { TaskLimit } from '../host/task-runner.ts';
 import type { MeasureBound } from '../judge/measures.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -150,4 +151,11 @@ export interface ResolvedScenario {
   readonly stalledAfterUs: Micros | null;
   /** Set if the run ends instead as soon as a role knows that its wait cannot end (`RoleDefinition.stalledAfter`). */
   readonly stallsWhenCertain?: true;
+  /** The real time that one task may take; left out where it follows from the size of the task. */
+  readonly taskTimeoutUs?: Micros;
+}
+
+/** What decides how much real time the scenario's tasks may take. */
+export function taskLimitOf({ taskTimeoutUs, roles }: ResolvedScenario): TaskLimit {
+  return { timeoutUs: taskTimeoutUs, hasOwnCode: Object.keys(roles).length > 0 };
 }

@@ -51,3 +51,13 @@ export function resolveCertainStall(
   }
   return { stallsWhenCertain: true };
 }
+
+/** The part of a resolved scenario that `taskTimeout` adds. */
+export function resolveTaskTimeout(
+  words: ScenarioWords,
+  report: ReportProblem,
+): Pick<ResolvedScenario, 'taskTimeoutUs'> {
+  const us = words.limits?.taskTimeout;
+  if (us === 0) report(['limits', 'taskTimeout'], 'must be longer than 0us');
+  return us === undefined ? {} : { taskTimeoutUs: us };
+}

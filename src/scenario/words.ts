@@ -54,6 +54,10 @@ const limitWords = Schema.Struct({
     optional(DurationUsOrOff),
     'Unless a role concludes it, a run with calls ends so long after its last call and fault: 5s, or off if virtualTime is stated.',
   ),
+  taskTimeout: described(
+    optional(DurationUs),
+    'The real time that one job or task in JavaScript may take, also on a live node. For your own code the default is 120s, and more for a large input.',
+  ),
   events: described(
     optional(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: limits.eventsPerRunMax }))),
     'Maximum number of events; 100 million by default.',

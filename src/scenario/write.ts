@@ -98,6 +98,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
       virtualTime: scenario.virtualTimeMaxUs,
       events: scenario.eventsMax,
       stalledAfter: scenario.stallsWhenCertain ? 'certain' : scenario.stalledAfterUs,
+      ...(scenario.taskTimeoutUs !== undefined && { taskTimeout: scenario.taskTimeoutUs }),
       ...(scenario.calls && { afterCalls: scenario.calls.endsAfterUs }),
     },
   };

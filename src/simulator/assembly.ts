@@ -120,7 +120,7 @@ export function assembleWorld(options: SimWorldOptions, world: WorldListener): W
   const timers = new SimTimers({ timeline, chance, byIndex, recorder, intake, playback });
   const shared = { ...base, intake };
   const versionOf = (id: NodeId) => requireNode(nodes, id).hosted.role.versionFile;
-  const compute = new SimCompute(environment.device, chance, options.tasks, options.runner, versionOf, ways);
+  const compute = new SimCompute(environment.device, chance, options, versionOf, ways);
   const powerOff = (id: NodeId): void => lifecycle.powerOff(id);
   const radioReading: LifecycleParts['radioReading'] = (node) => radio?.readingAt(node);
   // The devices of a re-created run were real, and its recording has their readings.

@@ -6,7 +6,7 @@ import type { FaultEngine } from '../faults/fault-engine.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { SignerPort } from '../host/ports.ts';
-import type { TaskRunner } from '../host/task-runner.ts';
+import type { TaskLimit, TaskRunner } from '../host/task-runner.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { MachineNodes, Placing } from '../kernel/network/machines.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
@@ -82,6 +82,8 @@ export interface SimWorldOptions {
   readonly watcher: Watcher;
   readonly virtualTimeMaxUs: Micros;
   readonly eventsMax: number;
+  /** Omitted for no limit. */
+  readonly taskLimit?: TaskLimit | undefined;
   /**
    * How long a run that waits for nodes to finish may make no progress (stall-detector.ts); null or omitted for no limit.
    */

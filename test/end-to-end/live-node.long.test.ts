@@ -90,8 +90,8 @@ it.skipIf(process.platform === 'win32')(
     ];
     const { status, stderr } = spawnSync('sh', limited, { cwd: folder, encoding: 'utf8' });
     expect(stderr).toMatch(
-      /^\S+ error counting-00 cannot write \S+0\.journal: the file would exceed the size limit\n$/u,
+      /^\S+ error counting-00 cannot write \S+0\.journal: the file would exceed the size limit\. To make room, raise `ulimit -f`.*\n$/u,
     );
-    expect(status).toBe(2);
+    expect(status).toBe(26);
   },
 );

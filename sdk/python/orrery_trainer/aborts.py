@@ -9,7 +9,8 @@ CAUSES_MAX = 16
 FREE_BYTES_MIN = 64 * 1024
 
 _BY_ERRNO = {
-    errno.ENOSPC: "disk", errno.EDQUOT: "disk", errno.ENOMEM: "memory", errno.EMFILE: "openFiles", errno.ENFILE: "openFiles",
+    errno.ENOSPC: "disk", errno.EDQUOT: "disk", errno.EFBIG: "fileSize", errno.ENOMEM: "memory",
+    errno.EMFILE: "openFiles", errno.ENFILE: "openFiles",
 }
 # Compiled libraries and error replies have only words. These must begin a clause, as they do in the real messages.
 _CLAUSE_START = r"(?:^|[:.,\]] +|<'|<class '|\(|= ')"
@@ -20,6 +21,7 @@ _BY_WORDS = {
               r"|can(?:no|')t allocate memory|DefaultCPUAllocator: not enough memory|std::bad_alloc|OOM when allocating"
               r"|(?:unable to|failed to|could not) allocate (?:[\d.]+ ?(?:[KMGTPE]i?B|bytes)|memory)|\w+_ALLOC_FAILED"
               r"|can't start new thread|failed to map segment",
+    "fileSize": r"file too large",
     "openFiles": r"too many open files",
 }
 _KILLED_CHILD = re.compile(r"killed by signal: Killed|<Signals.SIGKILL|SIGKILL\(-9\)")

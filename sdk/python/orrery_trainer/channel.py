@@ -1,6 +1,8 @@
 """The framing of the protocol: a line of JSON, then a body on the pipe or in a shared file."""
+import faulthandler
 import json
 import os
+import signal
 import sys
 
 VERSION = 1
@@ -18,6 +20,8 @@ class Channel:
         os.dup2(2, 1)
         sys.stdout.flush()
         sys.stdout = sys.stderr
+        if hasattr(signal, "SIGURG"):  # Orrery sends it shortly before a call's time limit, to learn where the call is.
+            faulthandler.register(signal.SIGURG, file=2, all_threads=False)
         self._request, self._reply = (os.path.join(folder, name) for name in ("request", "reply"))
         # In a container or on another machine the files are out of reach.
         self._shares = bool(folder) and os.access(self._request, os.R_OK)

@@ -1,7 +1,13 @@
 /** The parent's side of a worker process: it asks one question at a time, and says why no answer came. */
 import type { ChildProcess } from 'node:child_process';
 import { finished } from 'node:stream';
-import { createAbort, findTroubleInOutput, type Abort, type AbortCode } from '../../kernel/verdicts/aborts.ts';
+import {
+  createAbort,
+  findAbort,
+  findTroubleBehindDeath,
+  type Abort,
+  type AbortCode,
+} from '../../kernel/verdicts/aborts.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, wasmFlags } from '../../platform/own-processes.ts';
 import { findSharedAnswers } from '../../platform/subprocesses/shared-answers.ts';
@@ -155,9 +161,11 @@ export class WorkerProcess<Question extends WorkerMessage, Answer extends Worker
       };
       const exited = (code: number | null, exitSignal: NodeJS.Signals | null): void => {
         // The process's last output may not have been read yet, so its death is reported when stderr has ended.
-        finished(child.stderr!, () => lose(this.#deathWords(code, exitSignal), this.#troubleBehindDeath(exitSignal)));
+        finished(child.stderr!, () =>
+          lose(this.#deathWords(code, exitSignal), findTroubleBehindDeath(exitSignal, this.#words)),
+        );
       };
-      const failed = (error: Error): void => lose(`could not be reached: ${error.message}`);
+      const failed = (error: Error): void => lose(`could not be reached: ${error.message}`, findAbort(error)?.code);
       child.once('message', answered).once('exit', exited).once('error', failed);
       if (signal.aborted) aborted();
       else signal.addEventListener('abort', aborted, { once: true });
@@ -185,11 +193,6 @@ export class WorkerProcess<Question extends WorkerMessage, Answer extends Worker
       .stderr!.setEncoding('utf8')
       .on('data', (text: string) => (this.#words = (this.#words + text).slice(-wordsMax)));
     return child;
-  }
-
-  #troubleBehindDeath(exitSignal: NodeJS.Signals | null): AbortCode | undefined {
-    if (exitSignal === 'SIGKILL') return 'killed';
-    return this.#words.includes('heap out of memory') ? 'heap' : findTroubleInOutput(this.#words);
   }
 
   #deathWords(code: number | null, exitSignal: NodeJS.Signals | null): string {

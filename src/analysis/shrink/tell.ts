@@ -275,7 +275,7 @@ function withDefaults(scenario: ResolvedScenario, registry: Registry, network: P
   });
   const { calls, virtualTimeMaxUs } = scenario;
   const restUs = calls?.ending === undefined ? endsAfterDefaultUs : 0;
-  const { stallsWhenCertain: _, consentDate: __, ...others } = scenario;
+  const { stallsWhenCertain: _, consentDate: __, taskTimeoutUs: ___, ...others } = scenario;
   return {
     ...others,
     about: '',

@@ -15,7 +15,7 @@ const chunkBytes = 16_384;
 let loaded: { readonly murmur: Murmur; readonly buffer: Uint8Array } | undefined;
 
 function load(): NonNullable<typeof loaded> {
-  const memory = new WebAssembly.Memory({ initial: 1 });
+  const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
   const murmur = loadWasm<Murmur>(murmurCode, memory);
   return { murmur, buffer: new Uint8Array(memory.buffer) };
 }

@@ -39,6 +39,8 @@ export interface OwnThread {
 export interface TaskDefinition {
   /** Unique name, `area/verb`. */
   readonly name: string;
+  /** @internal Names the user's code for people, such as `the job solved (steps.ts:5)`. */
+  readonly title?: string;
   /** Raised when the same input would give another result; part of the cache key. */
   readonly version: number;
   /** Floating-point operations that the input asks for; a device model turns them into time. */

@@ -174,6 +174,7 @@ function estimateWork({ passes }: JobSource, input: OwnJobInput): number {
 export function makeOwnJobTask(job: JobSource): TaskDefinition {
   return {
     name: ownJobPrefix + job.name,
+    title: `the job ${job.name}${job.definedAt === undefined ? '' : ` (${job.definedAt.place})`}`,
     version: 1,
     keepsNoBlobs: true,
     readsNoVariables: true,

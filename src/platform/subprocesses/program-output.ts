@@ -1,4 +1,5 @@
 /** What a user's program printed or failed with, as Orrery shows it. */
+import { basename } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { printable } from '../../kernel/text/plain-words.ts';
 
@@ -57,4 +58,15 @@ export function splitAtCrash(output: string): { readonly before: string; readonl
 
   const frame = /\/orrery-flower-\w+\/(?:up\/)*project\/([^"\n]+)", line (\d+)/u.exec(output.slice(start));
   return { before: output.slice(0, start), ...(frame && { place: printable(`${frame[1]}:${frame[2]}`) }) };
+}
+
+/** The innermost line of the user's in the last stack that `faulthandler` has printed, such as `train.py:12`. */
+export function findWaitingLine(output: string): string | undefined {
+  const start = output.lastIndexOf('Stack (most recent call first):');
+  if (start < 0) return undefined;
+
+  for (const [, path = '', line] of output.slice(start).matchAll(/File "([^"<\n]+)", line (\d+)/gu)) {
+    if (!/\/(?:lib\d*\/python[\d.]*t?|orrery_trainer)\//u.test(path)) return printable(`${basename(path)}:${line}`);
+  }
+  return undefined;
 }

@@ -19,10 +19,10 @@ import {
   type ProgramRequest,
 } from '../../kernel/user-code/programs.ts';
 import { warnOnce } from '../../kernel/user-code/user-calls.ts';
-import { abortCodes, findTroubleInOutput, type AbortCode } from '../../kernel/verdicts/aborts.ts';
+import { abortCodes, findAbort, findTroubleInOutput, type AbortCode } from '../../kernel/verdicts/aborts.ts';
 import { guardProcess } from '../guard.ts';
 import { programEnvironment } from './program-environment.ts';
-import { adviceOnModule, linesOf, splitAtCrash } from './program-output.ts';
+import { adviceOnModule, findWaitingLine, linesOf, splitAtCrash } from './program-output.ts';
 import { allocateReply } from './reply-memory.ts';
 import { openSharedAnswers } from './shared-answers.ts';
 import { pipedBytesMax, SharedFiles } from './shared-files.ts';
@@ -39,6 +39,8 @@ const lastWordsMax = 2_048;
 const startMsMin = 60_000;
 /** How long a process may take to end by itself when its input has ended. */
 const graceMs = 2_000;
+/** The share of a call's time limit after which the process is asked where it is. */
+const stackAskedAtShare = 0.8;
 /** How a shell or a container reports that its child got SIGKILL. */
 const killedExitCode = 137;
 
@@ -126,9 +128,11 @@ export class ProgramProcess {
     child.stdin.on('error', () => {}); // The process's exit is more informative than the broken pipe.
     child.stdout.on('data', (chunk: Uint8Array) => this.#receive(chunk));
     child.stderr.setEncoding('utf8').on('data', (text: string) => this.#printed(text));
-    child.on('error', (error) => this.#fail(`could not be started in ${folder}: ${error.message}`));
+    child.on('error', (error) =>
+      this.#fail(`could not be started in ${folder}: ${error.message}`, findAbort(error)?.code),
+    );
     child.on('exit', () => {
-      this.#kill();
+      this.#signal('SIGKILL');
       this.#hasExited = true;
       release();
       // A descendant that has left the group may hold the pipes forever.
@@ -207,7 +211,7 @@ export class ProgramProcess {
   async stop(): Promise<void> {
     this.#fault ??= { fault: 'was stopped' };
     this.#child.stdin.end();
-    const timer = setInterval(() => this.#kill(), graceMs);
+    const timer = setInterval(() => this.#signal('SIGKILL'), graceMs);
     await this.#ended;
     clearInterval(timer);
   }
@@ -216,13 +220,19 @@ export class ProgramProcess {
     return new Promise((resolve) => {
       const interrupt = (): void => this.#fail('was interrupted');
       const slow = this.#isProject ? 'slowApp' : 'slowTrainer';
+      const timeOut = (): void => {
+        const line = findWaitingLine(this.#output);
+        const where = line === undefined ? '' : `, at ${line}`;
+        this.#fail(`${silence} within its time limit of ${timeoutMs / 1_000} s${where}`, slow);
+      };
+      // Orrery's Python package prints its stack on this signal, which other programs ignore.
+      const asking = setTimeout(() => this.#signal('SIGURG'), timeoutMs * stackAskedAtShare);
       // This thread may have been busy for the whole time, so the pipe is read for a moment longer.
-      let timer = setTimeout(() => {
-        timer = setTimeout(() => this.#fail(`${silence} within its time limit of ${timeoutMs / 1_000} s`, slow), 100);
-      }, timeoutMs);
+      let timer = setTimeout(() => (timer = setTimeout(timeOut, 100)), timeoutMs);
       signal?.addEventListener('abort', interrupt);
       this.#waiting = (answer) => {
         this.#waiting = undefined;
+        clearTimeout(asking);
         clearTimeout(timer);
         signal?.removeEventListener('abort', interrupt);
         resolve(answer);
@@ -303,14 +313,14 @@ export class ProgramProcess {
 
   #fail(fault: string, abort?: AbortCode): void {
     this.#fault ??= { fault, ...(abort && { abort }) };
-    this.#kill();
+    this.#signal('SIGKILL');
     this.#waiting?.(this.#fault);
   }
 
-  #kill(): void {
+  #signal(name: 'SIGKILL' | 'SIGURG'): void {
     if (this.#child.pid === undefined || this.#hasExited) return;
     try {
-      process.kill(-this.#child.pid, 'SIGKILL');
+      process.kill(-this.#child.pid, name);
     } catch {
       // The group is empty already.
     }

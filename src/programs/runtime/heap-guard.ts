@@ -2,8 +2,9 @@
  * An endless step that allocates would exhaust the heap before the watchdog stops it, and take Orrery's process along.
  * A thread pauses such a step through the inspector until the watchdog is due, so that it is reported like any other.
  */
-import { getHeapStatistics } from 'node:v8';
 import { isMainThread, Worker } from 'node:worker_threads';
+import { heapRoomBytes } from '../../platform/memory.ts';
+import { threadLimits } from '../../platform/own-processes.ts';
 import { stuckStep } from '../../platform/watchdog.ts';
 
 /**
@@ -58,18 +59,13 @@ function guard(step: Int32Array, roomBytes: number): void {
   }, lookMs);
 }
 
-/** V8's limit includes the young generation, which holds nothing for long. */
-const youngBytesMax = 192 * 2 ** 20;
-
 let thread: Worker | undefined;
 
 /** The inspector of a thread reaches only the main one. A worker thread that exhausts its heap ends alone. */
 export function guardHeap(): void {
   if (thread !== undefined || !isMainThread) return;
-  const limitBytes = getHeapStatistics().heap_size_limit;
-  const roomBytes = Math.max(limitBytes - youngBytesMax, limitBytes / 2);
-  const code = `(${String(guard)})(require('node:worker_threads').workerData, ${roomBytes})`;
+  const code = `(${String(guard)})(require('node:worker_threads').workerData, ${heapRoomBytes()})`;
   stuckStep.countPauses = () => Atomics.load(shared, 2);
-  thread = new Worker(code, { eval: true, workerData: shared, execArgv: [], env: {} });
+  thread = new Worker(code, { eval: true, workerData: shared, execArgv: [], env: {}, resourceLimits: threadLimits });
   thread.on('error', ({ message }: Error) => process.emitWarning(`programs may exhaust the heap: ${message}`)).unref();
 }

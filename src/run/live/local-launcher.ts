@@ -7,6 +7,7 @@ import type { TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { BlobStore } from '../../kernel/storage/blobs.ts';
+import { findAbort } from '../../kernel/verdicts/aborts.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/orders.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { castOf, type LiveNetwork } from '../../live/service/network/live-network.ts';
@@ -93,7 +94,8 @@ export class LocalLauncher implements Launcher {
       this.#forget(id);
     } catch (error) {
       if (!(error instanceof NodeFolderRefused)) throw error;
-      return { kind: 'ended', how: 'crashed', words: error.message };
+      const abort = findAbort(error);
+      return { kind: 'ended', how: 'crashed', words: error.message, ...(abort && { abort }) };
     }
     return report;
   }

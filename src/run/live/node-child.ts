@@ -1,6 +1,13 @@
 /** The parent's handle on one process of a live run: the messages in both directions, and how the process ended. */
 import type { ChildProcess } from 'node:child_process';
 import type { NodeId } from '../../kernel/ids.ts';
+import {
+  createAbort,
+  findAbort,
+  findTroubleBehindDeath,
+  RunAborted,
+  type AbortCode,
+} from '../../kernel/verdicts/aborts.ts';
 import { nodeEnvironment } from '../../live/service/configuration/node-environment.ts';
 import { lastLinesMax, withLastLines } from '../../live/service/monitoring/last-lines.ts';
 import { guardProcess } from '../../platform/guard.ts';
@@ -18,23 +25,28 @@ const leaveMsMax = 8_000;
 export interface ChildEvents {
   readonly said: (message: Extract<FromNodeProcess, { kind: 'report' }>) => void;
   readonly measured?: (message: Extract<FromNodeProcess, { kind: 'measured' }>) => void;
-  /** The process ended unexpectedly; `words` says how, with its last lines of output. */
-  readonly died: (words: string) => void;
+  /** The process ended unexpectedly; the error says how, with its last lines of output. */
+  readonly died: (error: Error) => void;
 }
 
 /** One node needs only a small young generation: measured, a process takes a quarter less memory and no more time. */
 const lean = ['--max-semi-space-size=2'];
 
+function errorOf({ words, abort }: Extract<FromNodeProcess, { kind: 'done' }>): Error | undefined {
+  if (abort !== undefined) return new RunAborted(abort);
+  return words === '' ? undefined : new Error(words);
+}
+
 export class NodeChild {
   readonly #process: ChildProcess;
   readonly #ready = Promise.withResolvers<void>();
   readonly #closed = Promise.withResolvers<void>();
-  readonly #answers = new Map<NodeId, (words: string) => void>();
+  readonly #answers = new Map<NodeId, (error: Error | undefined) => void>();
   #isReady = false;
   #mayEnd = false;
   #isDark = false;
-  /** How it ended, in words; undefined while it runs. */
-  #end: string | undefined;
+  /** How it ended; undefined while it runs. */
+  #end: Error | undefined;
   #output = '';
 
   constructor(setting: Omit<Extract<ToNodeProcess, { kind: 'host' }>, 'kind'>, events: ChildEvents) {
@@ -54,19 +66,24 @@ export class NodeChild {
     forwardLogs(this.#process);
     // Only at `close` have all its output and reports arrived; at `exit` some may be in transit.
     this.#process.on('close', (code, signal) =>
-      this.#over(`its process ended with ${signal ?? `code ${code}`}`, events),
+      this.#over(
+        `its process ended with ${signal ?? `code ${code}`}`,
+        findTroubleBehindDeath(signal, this.#output),
+        events,
+      ),
     );
     // Errors from sending to an exiting process are ignored, as `close` says more. A process that never started has no
     // exit to report.
-    this.#process.on('error', ({ message }) => {
-      if (this.#process.pid === undefined) this.#over(`its process could not be started: ${message}`, events);
+    this.#process.on('error', (error) => {
+      if (this.#process.pid !== undefined) return;
+      this.#over(`its process could not be started: ${error.message}`, findAbort(error)?.code, events);
     });
     this.#ready.promise.catch(() => {}); // Callers that wait get the error; there may be none yet.
     this.#process.on('message', (message: FromNodeProcess) => {
       if (message.kind === 'ready') this.#begun();
       else if (message.kind === 'report') events.said(message);
       else if (message.kind === 'measured') events.measured?.(message);
-      else this.#answers.get(message.node)?.(message.words);
+      else this.#answers.get(message.node)?.(errorOf(message));
     });
     this.tell({ kind: 'host', ...setting });
   }
@@ -76,14 +93,15 @@ export class NodeChild {
     this.#ready.resolve();
   }
 
-  #over(how: string, { died }: ChildEvents): void {
+  #over(how: string, trouble: AbortCode | undefined, { died }: ChildEvents): void {
     if (this.#end !== undefined) return;
     const written = this.#output.trim();
-    const words = (this.#end = withLastLines(how, written === '' ? [] : written.split('\n').slice(-lastLinesMax)));
+    const words = withLastLines(how, written === '' ? [] : written.split('\n').slice(-lastLinesMax));
+    const error = (this.#end = trouble === undefined ? new Error(words) : new RunAborted(createAbort(trouble, how)));
     this.#closed.resolve();
-    this.#ready.reject(new Error(words));
-    for (const answer of this.#answers.values()) answer(words);
-    if (!this.#mayEnd) died(words);
+    this.#ready.reject(error);
+    for (const answer of this.#answers.values()) answer(error);
+    if (!this.#mayEnd) died(error);
   }
 
   tell(message: ToNodeProcess): void {
@@ -93,14 +111,14 @@ export class NodeChild {
   /** Asks the process to start, kill or stop a node. Rejects with the reason if that fails. */
   async ask(message: Extract<ToNodeProcess, { kind: 'start' | 'kill' | 'stop' }>): Promise<void> {
     await this.#ready.promise;
-    const words =
+    const error =
       this.#end ??
-      (await new Promise<string>((answer) => {
+      (await new Promise<Error | undefined>((answer) => {
         this.#answers.set(message.node, answer);
         this.tell(message);
       }));
     this.#answers.delete(message.node);
-    if (words !== '') throw new Error(words);
+    if (error !== undefined) throw error;
   }
 
   signal(name: 'SIGSTOP' | 'SIGCONT'): void {

@@ -8,6 +8,7 @@ import { ProgramRunner } from '../../compute/program-runner.ts';
 import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 import { present } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { findAbort } from '../../kernel/verdicts/aborts.ts';
 import { readNetwork } from '../../live/service/network/network-file.ts';
 import { spareMemory } from '../../live/service/start/spare-memory.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
@@ -83,7 +84,10 @@ process.on('message', (message: ToNodeProcess) => {
     const { node } = message;
     carryOut(message).then(
       () => say({ kind: 'done', node, words: '' }),
-      (error: unknown) => say({ kind: 'done', node, words: error instanceof Error ? error.message : String(error) }),
+      (error: unknown) => {
+        const words = error instanceof Error ? error.message : String(error);
+        say({ kind: 'done', node, words, abort: findAbort(error) });
+      },
     );
   }
 });

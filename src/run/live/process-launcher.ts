@@ -10,6 +10,7 @@ import { isObserver } from '../../faults/selector-words.ts';
 import { present } from '../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { MachineRoutes, type MachineNodes } from '../../kernel/network/machines.ts';
+import { findAbort } from '../../kernel/verdicts/aborts.ts';
 import type { NodeOrder, Standing } from '../../live/node/host/orders.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeChild } from './node-child.ts';
@@ -104,8 +105,11 @@ export class ProcessLauncher implements Launcher {
           if (report.kind === 'ended') this.#ended(node, place);
           hear(node, report);
         },
-        died: (words) => {
-          for (const node of hosted) hear(node, { kind: 'ended', how: 'crashed', words });
+        died: (error) => {
+          const abort = findAbort(error);
+          for (const node of hosted) {
+            hear(node, { kind: 'ended', how: 'crashed', words: error.message, ...(abort && { abort }) });
+          }
         },
       },
     );

@@ -1,6 +1,7 @@
 /** Messages between a run and the processes of its nodes, over Node's IPC channel to a forked child. */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { Abort } from '../../kernel/verdicts/aborts.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/orders.ts';
 import type { NodeVitals } from './vitals.ts';
 
@@ -27,4 +28,4 @@ export type FromNodeProcess =
   /** `heardAt` is when the process got the request, before it measured anything. */
   | { readonly kind: 'measured'; readonly heardAt: Micros; readonly vitals: NodeVitals }
   /** An order to start, kill or stop a node has been carried out; `words` is the error message, or empty on success. */
-  | { readonly kind: 'done'; readonly node: NodeId; readonly words: string };
+  | { readonly kind: 'done'; readonly node: NodeId; readonly words: string; readonly abort?: Abort | undefined };

@@ -334,7 +334,10 @@ function findingOf(
   { at, event }: { at: number; event: number },
 ): Finding | undefined {
   const base = { property: '', at, event, facts: [] };
-  if (end.kind === 'crashed') return { ...base, class: 'crash', node: end.node, message: end.words };
+  if (end.kind === 'crashed') {
+    const { node, words, abort } = end;
+    return { ...base, class: abort === undefined ? 'crash' : 'aborted', node, message: abort?.message ?? words };
+  }
   if (end.kind === 'interrupted') {
     return { ...base, class: 'interrupted', node: '', message: 'the run was interrupted before its end' };
   }

@@ -315,7 +315,7 @@ async function started(
       ? `. A ${key} must keep running and answer requests: docs/learning/trainers.md shows how`
       : '';
     const title = pool.python === undefined ? `"${command}"` : `Python (${pool.python})`;
-    if (answer.abort !== undefined && (definition.isHunt || pool.python !== undefined)) {
+    if (answer.abort !== undefined) {
       throw new RunAborted(createAbort(answer.abort, `${title} ${answer.fault}`));
     }
     throw new StartFailed(`${title} ${answer.fault}${advice}`, lines.length > 1 ? lines : []);

@@ -109,7 +109,7 @@ export class DirectWorld implements RunningWorld {
     const { trace, observe, watches, causes } = options.watcher;
     const watcher = { trace, observe, watches, ...(causes && { causes }) };
     this.#recorder = new Recorder(watcher, roles, 'follow from the seed', this);
-    this.#compute = new SimCompute(options.environment.device, chance, options.tasks, options.runner);
+    this.#compute = new SimCompute(options.environment.device, chance, options);
     this.#taps = new Taps(specifications, { now: 0, push: (_at, _key, { node, event }) => this.#inform(node, event) });
 
     const dependencies = this.#makeDependencies(chance);

@@ -6,7 +6,13 @@
  * thread was faster.
  */
 import type { DeviceEnvironment } from '../../faults/environment.ts';
-import { taskAskedFor, type TaskCaller, type TaskJob, type TaskRunner } from '../../host/task-runner.ts';
+import {
+  taskAskedFor,
+  type TaskCaller,
+  type TaskJob,
+  type TaskLimit,
+  type TaskRunner,
+} from '../../host/task-runner.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { NameTable } from '../../kernel/collections/name-table.ts';
@@ -18,6 +24,7 @@ import type { MachineRoutes } from '../../kernel/network/machines.ts';
 import { deviceFailed, type TaskDefinition } from '../../kernel/node/tasks.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { Chance } from '../chance.ts';
+import type { SimWorldOptions } from '../world-options.ts';
 
 interface UnderWay {
   readonly incarnation: number;
@@ -32,6 +39,7 @@ export class SimCompute {
   readonly #chance: Chance;
   readonly #taskOf: (node: NodeId, name: string) => TaskDefinition | undefined;
   readonly #runner: TaskRunner;
+  readonly #limit: TaskLimit | undefined;
   readonly #ways: MachineRoutes | undefined;
   /** By node; a node has few at a time. */
   readonly #underWay = new Map<NodeId, UnderWay[]>();
@@ -44,8 +52,7 @@ export class SimCompute {
   constructor(
     environment: DeviceEnvironment,
     chance: Chance,
-    tasks: ReadonlyMap<string, TaskDefinition>,
-    runner: TaskRunner,
+    { tasks, runner, taskLimit }: Pick<SimWorldOptions, 'tasks' | 'runner' | 'taskLimit'>,
     versionOf: (node: NodeId) => string | undefined = () => undefined,
     ways?: MachineRoutes,
   ) {
@@ -54,6 +61,7 @@ export class SimCompute {
     this.#environment = environment;
     this.#chance = chance;
     this.#runner = runner;
+    this.#limit = taskLimit;
   }
 
   /** A node's own speed: nodes differ, and a node keeps its speed for the whole run. */
@@ -82,9 +90,13 @@ export class SimCompute {
       () => `${node} has more than ${limits.tasksPerNodeMax} tasks under way`,
     );
     if (task.asksProgram?.(command.input) && !this.#callers.has(node)) this.#callers.set(node, { node, clears: 0 });
-    tasks.push({ incarnation, command, job: this.#runner.begin(task, command.input, this.#callers.get(node), node) });
+    tasks.push({ incarnation, command, job: this.#beginJob(node, task, command.input) });
     const seconds = (task.work(command.input) / this.#flopsPerSecond(node, medianSpeed)) * slowFactor;
     return Math.max(1, Math.ceil(seconds * microsPerSecond));
+  }
+
+  #beginJob(node: NodeId, task: TaskDefinition, input: Value): TaskJob {
+    return this.#runner.begin(task, input, this.#callers.get(node), { node, ...this.#limit });
   }
 
   /** The job that is due, which may not be ready yet; undefined when its node has died since. */
@@ -159,7 +171,7 @@ export class SimCompute {
       this.#tasksOf(node).push({
         incarnation,
         command: { type: 'compute', task, key, input },
-        job: isCleared ? clearedJob : this.#runner.begin(definition, input, this.#callers.get(node), node),
+        job: isCleared ? clearedJob : this.#beginJob(node, definition, input),
       });
     }
   }

@@ -6,6 +6,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { isOfSlowWork, RunAborted } from '../../../kernel/verdicts/aborts.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
 import { countLives } from '../../../live/node/storage/journals.ts';
 import type { TransportOptions } from '../../../live/node/transport/options.ts';
@@ -115,9 +116,13 @@ export class TrainingPlayer implements ActorPort {
     void this.#switchTo(async (signal) => {
       if (signal.aborted) return;
 
-      const { how, words } = await this.#run(this.#bind(order, loaded), signal, { prepared });
+      const { how, words, abort } = await this.#run(this.#bind(order, loaded), signal, { prepared });
       this.#playing = undefined;
-      if (how === 'crashed') log.say('error', `crashed, which is a bug in its role or in Orrery: ${words}`);
+      // A site that lacks disk or memory must not decline the training, since it can go on after a restart.
+      if (abort !== undefined && !isOfSlowWork(abort)) throw new RunAborted(abort);
+      if (how === 'crashed') {
+        log.say('error', abort?.message ?? `crashed, which is a bug in its role or in Orrery: ${words}`);
+      }
       await executor.endPlay(how === 'finished' || how === 'crashed' ? how : 'interrupted');
     });
   }
@@ -176,7 +181,8 @@ export class TrainingPlayer implements ActorPort {
     await sleep(idleAfterMs);
     if (signal.aborted) return;
 
-    const { how, words } = await this.#run(this.#parts.member.loaded, signal);
+    const { how, words, abort } = await this.#run(this.#parts.member.loaded, signal);
+    if (abort !== undefined) throw new RunAborted(abort);
     if (how === 'crashed') throw new NodeRefused(`cannot wait for a training: ${words}`);
   }
 

@@ -77,9 +77,10 @@ export class WebGpuAccelerator implements Accelerator {
   beside(others: TaskRunner, blobs: BlobStore, placed: (placement: TaskPlacement) => void = () => {}): TaskRunner {
     return {
       clear: () => others.clear?.(),
-      begin: (task, input, caller) => {
+      trouble: () => others.trouble?.(),
+      begin: (task, input, caller, asker) => {
         const onDevice = deviceTaskOf(task, input);
-        if (onDevice === undefined) return others.begin(task, input, caller);
+        if (onDevice === undefined) return others.begin(task, input, caller, asker);
         const compute = computation(onDevice, input, blobs);
         let job: Pick<TaskJob, 'answer'> | undefined;
         const tried = this.#last.then(async () => {
@@ -92,7 +93,7 @@ export class WebGpuAccelerator implements Accelerator {
           if (computed !== undefined || this.#isClosed || caller?.signal?.aborted === true) {
             return void (job = computed ?? { answer: () => ({ refused: deviceFailed }) });
           }
-          const fallback = others.begin(task, input, caller);
+          const fallback = others.begin(task, input, caller, asker);
           await fallback.ready();
           job = fallback;
         });

@@ -1,9 +1,10 @@
 /**
  * `orrery node`: runs one node of a live network in this process, or all nodes of its machine.
  *
- * The exit code is 0 when its actor has finished or it was told to leave, 21 when the actor crashed, and 2
- * for errors that the user can fix. All output goes to standard error.
+ * The exit code is 0 when its actor has finished or it was told to leave, 21 when the actor crashed, 22 when a task did
+ * not end, 26 when the machine lacked disk or memory, and 2 for other errors that the user can fix. All output goes to standard error.
  */
+import { findAbort, isOfSlowWork, RunAborted } from '../../../kernel/verdicts/aborts.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { prepareNode } from '../../../live/service/run-node.ts';
 import { spareMemory } from '../../../live/service/start/spare-memory.ts';
@@ -17,7 +18,7 @@ import type { NodeVerbFlags, Surroundings } from '../../../terminal/surroundings
 export async function node({ config, ...flags }: NodeVerbFlags, { terminal }: Surroundings): Promise<number> {
   const { environment, words: write, interrupted: signal } = terminal;
   const prepared = await prepareNode({ config, flags, environment, write }).catch((error: unknown) => {
-    throw error instanceof NodeRefused ? new CommandRefused(error.message) : error;
+    throw error instanceof NodeRefused ? new CommandRefused(error.message, { cause: error }) : error;
   });
   if (prepared.kind === 'refused') {
     for (const problem of prepared.problems) write(problemText(problem));
@@ -34,14 +35,20 @@ async function serve(options: MachineOptions, signal: AbortSignal): Promise<numb
   const ignoreSignal = (): void => {};
   process.on('SIGTERM', ignoreSignal);
   try {
-    const { how, words } = await superviseMachine(options, signal);
+    const { how, words, abort } = await superviseMachine(options, signal);
     if (how !== 'crashed') {
       log.say('info', how === 'finished' ? 'has finished' : 'has left');
       return exitCodes.pass;
     }
+    if (abort !== undefined) throw new RunAborted(abort);
     log.say('error', `crashed, which is a bug in its role or in Orrery: ${words}`);
     return exitCodes.crash;
   } catch (error) {
+    const abort = findAbort(error);
+    if (abort !== undefined) {
+      log.say('error', abort.message);
+      return isOfSlowWork(abort) ? exitCodes.stalled : exitCodes.aborted;
+    }
     if (!(error instanceof NodeRefused)) throw error;
     log.say('error', error.message);
     return exitCodes.invalid;

@@ -16,7 +16,7 @@ import { HostedNode, type NodeSpecification } from '../../../host/node.ts';
 import type { OwnerOperation, OperationOutcome } from '../../../host/operations.ts';
 import type { HostPorts, SignerPort } from '../../../host/ports.ts';
 import { rosterEventFor } from '../../../host/roster-event.ts';
-import type { TaskRunner } from '../../../host/task-runner.ts';
+import type { TaskLimit, TaskRunner } from '../../../host/task-runner.ts';
 import { installTripwires, withRunClock } from '../../../host/tripwires.ts';
 import { InvariantViolation, assert } from '../../../kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
@@ -29,6 +29,7 @@ import type { TaskDefinition } from '../../../kernel/node/tasks.ts';
 import { tolerateStrayViolations } from '../../../kernel/properties.ts';
 import type { BlobStore, Sha256 } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { findAbort, type Abort } from '../../../kernel/verdicts/aborts.ts';
 import { countDroppedBytes } from '../../../platform/memory.ts';
 import type { NodeFolder } from '../storage/node-folder.ts';
 import type { MayTalk, Transport, TransportEvents, TransportHost } from '../transport/transport.ts';
@@ -60,6 +61,7 @@ export interface LiveNodeOptions {
   readonly pinned: readonly Value[];
   readonly tasks: ReadonlyMap<string, TaskDefinition>;
   readonly runner: TaskRunner;
+  readonly taskLimit?: TaskLimit;
   readonly signer: SignerPort;
   readonly sha256: Sha256;
   /**
@@ -82,6 +84,8 @@ export interface LiveNodeOptions {
   readonly isEmbedded?: boolean;
   /** Receives the error that ends the node, before the report of its end. */
   readonly thrown?: ((error: unknown) => void) | undefined;
+  /** Receives trouble of the machine in spite of which the node goes on. */
+  readonly warn?: ((line: string) => void) | undefined;
   readonly watcher?: NodeWatcher;
   readonly isJournaled?: ((entry: JournalEntry) => boolean) | undefined;
   readonly report: (report: NodeReport) => void;
@@ -139,6 +143,8 @@ export class LiveNode {
     const store = folder.records;
     this.#records = new NodeRecords({
       store,
+      folder: folder.path,
+      warn: options.warn,
       blobs,
       journal,
       inform: this.#inform,
@@ -480,15 +486,17 @@ export class LiveNode {
     this.#timers.close();
     void this.#transport?.abort();
     this.#options.thrown?.(error);
-    this.#end('crashed', words);
+    // A role may throw because a save or a trainer has failed for lack of room or time.
+    const abort = findAbort(error) ?? this.#records.trouble ?? this.#options.runner.trouble?.();
+    this.#end('crashed', abort?.message ?? words, abort);
   }
 
-  #end(how: 'finished' | 'stopped' | 'crashed', words: string): void {
+  #end(how: 'finished' | 'stopped' | 'crashed', words: string, abort?: Abort): void {
     assert(this.#ended, 'a life ends once');
     this.#journal.end(how, words, how === 'crashed' ? undefined : this.#hosted.persisted);
     this.#sender.close();
     this.#forgetAll();
-    this.#options.report({ kind: 'ended', how, words });
+    this.#options.report({ kind: 'ended', how, words, ...(abort && { abort }) });
   }
 
   #forgetAll(): void {

@@ -12,6 +12,7 @@ import { childKey, drawUniform, purposes, type DrawKey } from '../../../kernel/d
 import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { listRecordChanges } from '../../../kernel/storage/saves.ts';
 import { vaultRecord } from '../../../kernel/vault.ts';
+import { createAbort, showsLackOfRoom, type Abort } from '../../../kernel/verdicts/aborts.ts';
 import { FaultyRecords } from '../storage/faulty-records.ts';
 import { actorKeyOf, isHostRecord, storedKeyOf } from '../storage/host-records.ts';
 import type { ReadBlob, RecordStore } from '../storage/node-folder.ts';
@@ -27,17 +28,22 @@ type Kept = { readonly revision: number; readonly value: Value } | { readonly re
 
 export interface RecordsParts {
   readonly store: RecordStore;
+  /** The path of the node's folder. */
+  readonly folder: string;
   readonly root: DrawKey;
   /** Duration of a save in the scenario, in milliseconds, which a slow disk multiplies. */
   readonly saveMs: number;
   readonly blobs: BlobStore;
   readonly journal: NodeJournal;
   readonly inform: Inform;
+  readonly warn?: ((line: string) => void) | undefined;
   /** Receives errors other than disk errors, which end the node. */
   readonly failed: (error: unknown) => void;
 }
 
 export class NodeRecords {
+  /** Set while the real disk takes no saves. */
+  trouble: Abort | undefined;
   readonly #parts: RecordsParts;
   readonly #store: FaultyRecords;
   /** The changes of the saves under way. */
@@ -123,17 +129,25 @@ export class NodeRecords {
       .then(
         () => {
           this.#saving.delete(changes);
+          this.trouble = undefined;
           this.#acknowledged(changes, revision);
           if (refused === undefined) inform({ type: 'saved', key, ticket }, cause);
           else inform({ type: 'saveFailed', key, ticket, reason: refused }, cause);
         },
         (error: unknown) => {
           this.#saving.delete(changes);
+          this.#noteTrouble(error);
           if (error instanceof SaveFailed) inform({ type: 'saveFailed', key, ticket, reason: error.reason }, cause);
           else failed(error);
         },
       )
       .catch(failed); // The journal may be full when the disk has acknowledged the save.
+  }
+
+  #noteTrouble(error: unknown): void {
+    if (this.trouble !== undefined || !showsLackOfRoom(error)) return;
+    this.trouble = createAbort('disk', `cannot save a record in ${this.#parts.folder}: no space is left for it`);
+    this.#parts.warn?.(this.trouble.message);
   }
 
   #countHits(): void {

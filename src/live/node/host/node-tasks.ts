@@ -1,6 +1,6 @@
 /** The tasks of a live node: its runner computes them, and the node gets each result as an input. */
 import type { ComputeFault } from '../../../faults/faults.ts';
-import { taskAskedFor, type TaskCaller, type TaskRunner } from '../../../host/task-runner.ts';
+import { taskAskedFor, type TaskCaller, type TaskLimit, type TaskRunner } from '../../../host/task-runner.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand, InputEvent } from '../../../kernel/contract.ts';
@@ -16,9 +16,11 @@ export interface TasksParts {
   /** The version of the node's role, whose tasks go first. */
   readonly version?: string;
   readonly runner: TaskRunner;
+  readonly taskLimit?: TaskLimit | undefined;
   readonly root: DrawKey;
   readonly journal: NodeJournal;
   readonly inform: Inform;
+  readonly warn?: ((line: string) => void) | undefined;
   /** Receives errors of a task or of its threads, which end the node. */
   readonly failed: (error: unknown) => void;
 }
@@ -51,13 +53,15 @@ export class NodeTasks {
     this.#underWay.set(id, command);
     const { signal } = this.#clearing;
     this.#caller ??= { node: cause.node, clears: cause.incarnation, signal };
-    const job = runner.begin(task, input, this.#caller);
+    const job = runner.begin(task, input, this.#caller, { node: cause.node, ...this.#parts.taskLimit });
     job
       .ready()
       .then(() => {
         if (signal.aborted) return;
         const answer = job.answer()!;
         this.#underWay.delete(id);
+        const trouble = 'refused' in answer ? runner.trouble?.() : undefined;
+        if (trouble !== undefined) this.#parts.warn?.(trouble.message);
         if ('refused' in answer) inform({ type: 'computeFailed', task: name, key, reason: answer.refused }, cause);
         else inform(this.#answerOf(name, key, answer.result, cause), cause);
       })

@@ -12,6 +12,7 @@ import type { RosterState } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { TaskPlacement } from '../../../kernel/node/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import type { Abort } from '../../../kernel/verdicts/aborts.ts';
 
 /** The current faults on frames, which apply at the sender's port. */
 export interface FrameFaults {
@@ -81,4 +82,10 @@ export type NodeReport =
   | { readonly kind: 'waiting'; readonly waiting: string | null }
   /** Only of nodes that use WebGPU. */
   | { readonly kind: 'trained'; readonly placement: TaskPlacement }
-  | { readonly kind: 'ended'; readonly how: 'finished' | 'stopped' | 'crashed'; readonly words: string };
+  /** A crash with an `abort` is no bug: the machine lacked something, or a task took too long. */
+  | {
+      readonly kind: 'ended';
+      readonly how: 'finished' | 'stopped' | 'crashed';
+      readonly words: string;
+      readonly abort?: Abort;
+    };

@@ -13,6 +13,7 @@ import type { RecordChange } from '../../../kernel/contract.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { diskBytesFor, namesBlobs } from '../../../kernel/storage/blobs.ts';
+import { showsLackOfRoom } from '../../../kernel/verdicts/aborts.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { chunksOf, freeChunks, isKeptInChunks, joinChunks, surveyBlobs, type BlobRow } from './blob-chunks.ts';
 import { checksumOf } from './checksum.ts';
@@ -240,13 +241,10 @@ function writerOf(database: DatabaseSync): (write: Write) => number {
   };
 }
 
-/** SQLITE_FULL (https://sqlite.org/rescode.html): the disk or the node's limit has no page left. */
-const full = 13;
-
 /** An error that does not come from SQLite is a bug in Orrery, not a disk failure; it is passed on unchanged. */
 function failureOf(key: string, error: unknown): unknown {
   if (!isOfSqlite(error)) return error;
-  return new SaveFailed(key, error.errcode === full ? 'diskFull' : 'damaged', error);
+  return new SaveFailed(key, showsLackOfRoom(error) ? 'diskFull' : 'damaged', error);
 }
 
 function isOfSqlite(error: unknown): error is Error & { readonly errcode: number } {

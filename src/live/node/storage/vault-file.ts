@@ -9,6 +9,7 @@ import { dirname, join } from 'node:path';
 import type { VaultEntry } from '../../../crypto/vault.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
+import { showsLackOfRoom } from '../../../kernel/verdicts/aborts.ts';
 import { isFilePresent } from '../../../platform/optional-file.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { publishDraft, replaceThrough, syncFolder, writing } from '../../../platform/whole-file.ts';
@@ -160,7 +161,7 @@ function replace(folder: string, name: string, bytes: Uint8Array): SaveFailure |
     // A draft holds secrets, so the node must not go on with one that it cannot remove.
     const isLeft = existsSync(draft) && statSync(draft).isFile();
     if (isLeft) orRefuseAs(VaultFileRefused, 'remove', draft, () => rmSync(draft));
-    return ['ENOSPC', 'EDQUOT', 'EFBIG'].includes((error as NodeJS.ErrnoException).code ?? '') ? 'diskFull' : 'damaged';
+    return showsLackOfRoom(error) ? 'diskFull' : 'damaged';
   }
   orRefuseAs(VaultFileRefused, 'sync', folder, () => syncFolder(folder));
   return undefined;

@@ -61,7 +61,9 @@ export async function superviseSteward(
     failure.signal.throwIfAborted();
     return end;
   } catch (error) {
-    throw error instanceof FolderRefused ? new NodeRefused(error.message) : (refusalOf(error) ?? error);
+    throw error instanceof FolderRefused
+      ? new NodeRefused(error.message, { cause: error })
+      : (refusalOf(error) ?? error);
   } finally {
     steward?.close();
   }

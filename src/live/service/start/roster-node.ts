@@ -9,6 +9,7 @@ import { seedKey } from '../../../kernel/draws.ts';
 import { MachineRoutes } from '../../../kernel/network/machines.ts';
 import { forEachBlobRef, largestBlobBytesIn, type BlobRef, type BlobStore } from '../../../kernel/storage/blobs.ts';
 import { readMachine } from '../../../platform/machine-device.ts';
+import { taskLimitOf } from '../../../scenario/resolved.ts';
 import type { JournalEntry } from '../../node/host/journal-entry.ts';
 import type { LiveNode, LiveNodeOptions } from '../../node/host/live-node.ts';
 import type { DeviceLimits } from '../../node/host/node-device.ts';
@@ -25,7 +26,7 @@ import type { Membership } from '../membership/membership.ts';
 import { startingBlobsOf, type ChangingDecliners, type LiveNetwork } from '../network/live-network.ts';
 import type { MemberLinks } from '../network/member-links.ts';
 
-export interface RosterNodeOptions extends Pick<LiveNodeOptions, 'isEmbedded' | 'thrown'> {
+export interface RosterNodeOptions extends Pick<LiveNodeOptions, 'isEmbedded' | 'thrown' | 'warn'> {
   readonly specification: NodeSpecification;
   readonly folder: string;
   readonly folderOptions?: NodeFolderOptions;
@@ -90,6 +91,8 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
       pinned: [...Object.values(sections), attached],
       tasks: registry.tasks,
       runner: runnerFor(blobs),
+      // A program that embeds a node may give its role as an object, which the scenario does not list.
+      taskLimit: { ...taskLimitOf(scenario), ...(specification.isOwn === true && { hasOwnCode: true }) },
       root: seedKey(scenario.seed, scenario.salt),
       environment: scenario.weather,
       device: { ...deviceGroup?.model, ...deviceLimits, read: readMachine },

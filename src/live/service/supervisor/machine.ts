@@ -87,10 +87,11 @@ async function runMembers(options: MachineOptions, control: MachineControl, oute
 
   const runMember = async (member: LoadedMember): Promise<void> => {
     const handle = handleOf(member, options, control, links);
-    const { how, words } = await runToEnd(member, handle, signal);
+    const memberEnd = await runToEnd(member, handle, signal);
+    const { how, words } = memberEnd;
     if (end.how === 'crashed') return;
     if (how === 'crashed') {
-      end = { how, words: members.length > 1 ? `${member.configuration.id}: ${words}` : words };
+      end = { ...memberEnd, words: members.length > 1 ? `${member.configuration.id}: ${words}` : words };
       return over.abort();
     }
 

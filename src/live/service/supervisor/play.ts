@@ -198,6 +198,7 @@ export class Play {
         if (error instanceof NodeRefused) this.#refusal = error;
         embedding?.thrown?.(error);
       },
+      warn: (line) => log.say('warn', line),
       deviceLimits: configuration.link,
       folderOptions: {
         publicKey: self.publicKey,

@@ -159,7 +159,9 @@ export class Supervisor<Incarnation extends { readonly node: LiveNode }> {
     this.#enter('starting');
     const ended = Promise.withResolvers<NodeEnd>();
     const incarnation = await this.#options.begin((report) => {
-      if (report.kind === 'ended') ended.resolve({ how: report.how, words: report.words });
+      if (report.kind !== 'ended') return;
+      const { kind: _, ...end } = report;
+      ended.resolve(end);
     });
     this.#current = incarnation;
     this.#enter('living');

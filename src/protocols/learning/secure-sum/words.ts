@@ -25,7 +25,7 @@ type Kernels = Readonly<Record<'add' | 'subtract', (source: number, bytes: numbe
 
 /** Target and source pass through the kernels' memory in pieces that fit the processor's cache. */
 const pieceWords = 2_048;
-const memory = new WebAssembly.Memory({ initial: 1 });
+const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
 const pieces = new BigUint64Array(memory.buffer);
 let kernels: Kernels | undefined;
 

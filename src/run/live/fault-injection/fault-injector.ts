@@ -15,6 +15,7 @@ import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { MachineRoutes, type MachineNodes } from '../../../kernel/network/machines.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { findAbort, type Abort } from '../../../kernel/verdicts/aborts.ts';
 import type { NodeReport, Standing } from '../../../live/node/host/orders.ts';
 import { afterWorkingTime } from '../../../live/node/working-time.ts';
 import type { Launcher } from './launcher.ts';
@@ -53,7 +54,7 @@ export type InjectorEvent = { readonly at: Micros; readonly node: NodeId } & (
 export type InjectedEnd =
   | { readonly kind: 'concluded' }
   | { readonly kind: 'called' }
-  | { readonly kind: 'crashed'; readonly node: NodeId; readonly words: string };
+  | { readonly kind: 'crashed'; readonly node: NodeId; readonly words: string; readonly abort?: Abort | undefined };
 
 type Status = 'waiting' | 'starting' | 'up' | 'down' | 'left';
 
@@ -269,8 +270,9 @@ export class FaultInjector {
         this.#calls?.nodeStopped(id);
         if (report.how === 'stopped' && this.isAbsent(id)) this.#noteLeft(id);
         this.#members.stopped(id);
-        if (report.how === 'crashed') this.#ended.resolve({ kind: 'crashed', node: id, words: report.words });
-        else this.#lookForEnd();
+        if (report.how === 'crashed') {
+          this.#ended.resolve({ kind: 'crashed', node: id, words: report.words, abort: report.abort });
+        } else this.#lookForEnd();
     }
   };
 
@@ -459,7 +461,8 @@ export class FaultInjector {
 
   /** A node could not be started or ended as the scenario wants it. */
   #failed(node: NodeId, error: unknown): void {
-    this.#ended.resolve({ kind: 'crashed', node, words: error instanceof Error ? error.message : String(error) });
+    const words = error instanceof Error ? error.message : String(error);
+    this.#ended.resolve({ kind: 'crashed', node, words, abort: findAbort(error) });
   }
 
   #restartAfter(id: NodeId, delayUs: Micros): boolean {
