@@ -92,8 +92,9 @@ function* splitValues(name: string, firstLine: number, text: string): Generator<
     }
   }
   if (start !== undefined) yield [start.line, text.slice(start.at)];
-  if (isArray && depth > 0)
+  if (isArray && depth > 0) {
     throw new DatasetRefused(`${name}:${line}`, 'the array has no end: the file may be cut off');
+  }
 }
 
 /** Most lines are no arrays and have too few brackets to be nested deeply, and so are parsed without `splitValues`. */
@@ -122,8 +123,9 @@ export function readJsonLines(name: string, text: TableText): TypedTable {
         continue;
       }
       if (!keys.has(column)) keys.set(column, new KeyValues());
-      if (keys.size > keysMax)
+      if (keys.size > keysMax) {
         throw new DatasetRefused(name, `it has more than ${groupDigits(keysMax)} different keys`);
+      }
       keys.get(column)!.add(rows, value);
       values += 1;
     }

@@ -136,8 +136,9 @@ function refuseDeepNesting({ schema }: FileMetaData): void {
   for (const { num_children: children = 0 } of schema) {
     while (childrenLeft.at(-1) === 0) childrenLeft.pop();
     if (childrenLeft.length > 0) childrenLeft[childrenLeft.length - 1]! -= 1;
-    if (childrenLeft.length > nestingMax)
+    if (childrenLeft.length > nestingMax) {
       throw new ParquetRefused(`its columns are nested more than ${nestingMax} deep`);
+    }
     childrenLeft.push(children);
   }
 }
@@ -163,8 +164,9 @@ export function columnsOf(metadata: FileMetaData): ParquetColumns {
     const meaning = path && meaningOf(name, path.at(-1)!.element, hints);
     const inner = above.length > 1 && { isInner: true };
     if (meaning === undefined) leftOut.push(name);
-    else if (!unnamedIndex.test(name))
+    else if (!unnamedIndex.test(name)) {
       fields.push({ meaning: { ...meaning, ...inner }, path: [...above, ...path!], chunk });
+    }
     chunk += leavesOf(tree);
   };
   for (const top of root.children) addColumns(top, [root]);
