@@ -149,7 +149,7 @@ class TextModel:
 def _find_added_tokens(tokenizer):
     """The tokens that the tokenizer puts before a text, and those that it puts after it."""
     # A small vocabulary may lack any given word. The mask marks only the tokens that were added, not written ones.
-    probe = tokenizer(tokenizer.eos_token or tokenizer.unk_token or "a", return_special_tokens_mask=True)
+    probe = tokenizer(tokenizer.unk_token or tokenizer.eos_token or "a", return_special_tokens_mask=True)
     own = [place for place, is_added in enumerate(probe["special_tokens_mask"]) if not is_added]
     return probe["input_ids"][:own[0]], probe["input_ids"][own[-1] + 1:]
 
