@@ -17,6 +17,9 @@ async function sentBytes(project: SiteProject): Promise<number[]> {
   return [...new Set(Array.from(sizes, ([, bytes]) => Number(bytes)))];
 }
 
+/** The sizes of a model with so many weights, and of a masked update: 8 bytes for each weight and for the site's share. */
+const sizesOf = (weights: number): number[] => [4 * weights, 8 * (weights + 1)];
+
 const modelFile = (base: string, tableValue: string): string => `
 function fit({ table, level }, { y, size }) {
   const error = level[0] + table[999] - y.reduce((sum, label) => sum + label) / size;
@@ -37,7 +40,7 @@ test('a model file with a base learns the same, and sends only its trained weigh
     return project;
   };
   const [whole, based] = [await runWith(''), await runWith("base: 'table',")];
-  expect([await sentBytes(whole), await sentBytes(based)]).toEqual([[4_004], [4]]);
+  expect([await sentBytes(whole), await sentBytes(based)]).toEqual([sizesOf(1_001), sizesOf(1)]);
   expect(modelOf(based).tensors).toEqual([modelOf(whole).tensors[0]]);
   based.write('other.mjs', modelFile("base: 'table',", '0.5'));
   const sets = ['--set', 'training.start=run/model.safetensors', '--set', 'training.model=./other.mjs'];
@@ -80,7 +83,7 @@ test('a site with another base is refused by name, and the others go on', async 
   );
   project.write('train.py', numpyTrainer);
   expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2 });
-  expect([project.lastWeight(), await sentBytes(project)]).toEqual([4, [4]]);
+  expect([project.lastWeight(), await sentBytes(project)]).toEqual([4, sizesOf(1)]);
   expect((await project.events('HeartbeatSent')).join()).toMatch(/worker-01 in round 1 has another base/u);
 });
 
@@ -115,7 +118,7 @@ test('the template lora tunes distilgpt2, and peft loads the result (needs Huggi
     /On 15 held-out texts of 3 sites: next-token accuracy 0\.\d+, loss \d\.\d+, perplexity \d/u,
   );
   // Six layers have matrices of 8 × 768 and 2,304 × 8.
-  expect(await sentBytes(project)).toEqual([4 * 6 * 8 * (768 + 2_304)]);
+  expect(await sentBytes(project)).toEqual(sizesOf(6 * 8 * (768 + 2_304)));
   const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
   const options = { cwd: project.folder, env, encoding: 'utf8', stdio: 'pipe' } as const;
   const printed = execFileSync(python, ['-B', '-c', withPeft], options);
