@@ -2,7 +2,7 @@
 import { readFile, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { limits } from '../kernel/limits.ts';
-import { detectTextEncoding } from '../kernel/text/text-encoding.ts';
+import { decodeText } from '../kernel/text/text-encoding.ts';
 import { isSameName } from './name.ts';
 import { problemText } from './problems.ts';
 import { openScenario } from './resolve.ts';
@@ -98,6 +98,5 @@ async function textOf(path: string): Promise<string> {
   if (!stats.isFile() || stats.size > limits.scenarioBytesMax) {
     throw new Error(`${path} is not a file of at most ${limits.scenarioBytesMax} bytes`);
   }
-  const bytes = await readFile(path);
-  return new TextDecoder(detectTextEncoding(bytes)).decode(bytes);
+  return decodeText(await readFile(path)).text;
 }

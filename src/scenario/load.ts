@@ -378,11 +378,8 @@ export async function readText(
   try {
     const { size } = await stat(file);
     if (size > bytesMax) return refused({ file }, '', `is larger than ${bytesMax} bytes`);
-    const bytes = await readFile(file);
-    const decoded = decodeText(bytes);
-    return decoded.kind === 'text'
-      ? { kind: 'read', text: decoded.text }
-      : refused({ file, ...decoded.at }, '', decoded.message);
+    const { text, problem } = decodeText(await readFile(file));
+    return problem === undefined ? { kind: 'read', text } : refused({ file, ...problem.at }, '', problem.message);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code;
     if (code === undefined) throw error;

@@ -22,9 +22,8 @@ function resemblesPolicyName(name: string): boolean {
 function beginsWithKey(path: string, keys: readonly string[]): boolean {
   const stats = statSync(path);
   if (!stats.isFile() || stats.size > limits.scenarioBytesMax) return false;
-  const decoded = decodeText(readFileSync(path));
-  if (decoded.kind !== 'text') return false;
-  const firstKey = /^[\s{"'-]*(\w+)["' ]*[:=]/u.exec(decoded.text.replaceAll(/#.*/gu, ''))?.[1];
+  const { text } = decodeText(readFileSync(path));
+  const firstKey = /^[\s{"'-]*(\w+)["' ]*[:=]/u.exec(text.replaceAll(/#.*/gu, ''))?.[1];
   return firstKey !== undefined && keys.includes(firstKey);
 }
 

@@ -5,6 +5,7 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
+import { decodeText } from '../kernel/text/text-encoding.ts';
 import { gitIgnoreName } from '../platform/git-ignore.ts';
 import { orRefuse } from '../platform/refused.ts';
 import { createFile, isDraft } from '../platform/whole-file.ts';
@@ -67,7 +68,7 @@ export function keepSecretsOutOfGit(folder: string): void {
 /** Whether the working folder is Orrery's own repository, and not a project that has it as a dependency. */
 export function isOwnRepository(): boolean {
   try {
-    return (JSON.parse(readFileSync('package.json', 'utf8')) as { readonly name?: unknown }).name === 'orrery';
+    return (JSON.parse(decodeText(readFileSync('package.json')).text) as { readonly name?: unknown }).name === 'orrery';
   } catch {
     const need =
       'the working folder has no package.json, and a deployment runs the Orrery that is installed in this folder';

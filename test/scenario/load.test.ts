@@ -170,7 +170,9 @@ describe('loading a scenario file', () => {
       /grid\.yaml: is a study: `orrery study \S+grid\.yaml` runs it$/u,
     );
     writeFileSync(join(folder, 'bytes.yaml'), new Uint8Array([0xff, 0xfe, 0x00]));
-    expect(await problemOf(join(folder, 'bytes.yaml'))).toMatch(/is not UTF-8 text$/u);
+    expect(await problemOf(join(folder, 'bytes.yaml'))).toMatch(
+      /is not UTF-16LE text: found the byte 0x00; save the file as UTF-8$/u,
+    );
     writeFileSync(join(folder, 'large.yaml'), 'x'.repeat(1_048_577));
     expect(await problemOf(join(folder, 'large.yaml'))).toMatch(/is larger than 1048576 bytes$/u);
   });

@@ -33,6 +33,8 @@ GAP_MARKS = frozenset(
 )
 # Among categories, these may be real values.
 GAP_MARKS_OF_NUMBERS = frozenset("-- – — . .. * None none NONE".split())
+# Those of src/ml/data/table/code-page.ts.
+CODE_PAGES = "cp1252 cp1250 cp1251 cp1253 cp1254 cp1255 cp1256 cp1257 cp874 cp932 gb18030 cp949 cp950 mac_roman".split()
 OTHER_FILES = "With Node and the npm package orrery, every file that a training takes is read."
 
 
@@ -86,13 +88,27 @@ def _category(cell, decimal):
     return next((number for number in numbers if number is not None), text)
 
 
-def _decoded(data):
+def _decoded(path, data, known_texts):
+    """A file that is not Unicode has the code page in which most of the model's names and categories occur."""
     if data.startswith(b"\x1f\x8b"):
         data = gzip.decompress(data)
+    codec = "utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig"
     try:
-        return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig")
+        return data.decode(codec)
     except UnicodeDecodeError:
-        return data.decode("cp1252", "replace")
+        known = {text.lower() for text in known_texts if not text.isascii()}
+
+    def count_known(page):
+        text = data.decode(page, "replace").lower()
+        return sum(one in text for one in known)
+
+    if codec != "utf-16" and count_known(codec) == 0:
+        codec = max(CODE_PAGES, key=count_known)
+    try:
+        return data.decode(codec)
+    except UnicodeDecodeError as error:
+        line = len((error.object[: error.start].decode(error.encoding, "replace") + ".").splitlines())
+        raise ValueError(f"{path}:{line} has a byte that does not fit its encoding: save the file as UTF-8") from None
 
 
 def _csv_records(path, text):
@@ -125,7 +141,7 @@ def _csv_records(path, text):
     return records, separator
 
 
-def _records(rows):
+def _records(rows, known_texts):
     """The rows as dicts, and the separator if they come from a CSV file."""
     if not isinstance(rows, (str, os.PathLike)):
         if hasattr(rows, "reset_index"):
@@ -137,7 +153,7 @@ def _records(rows):
         raise ValueError(f"{rows} is a folder: name one of its files. {OTHER_FILES}")
     with open(rows, "rb") as file:
         if (start := file.read(4)) != b"PAR1":
-            return _csv_records(rows, _decoded(start + file.read()))
+            return _csv_records(rows, _decoded(rows, start + file.read(), known_texts))
     try:
         from pyarrow import parquet
     except ImportError:
@@ -276,10 +292,11 @@ def _ticks_per_second(records, encoding, name, slot, version):
 
 def table_inputs(rows, encoding, decimal, missing, version=None, site=None, same_unit=()):
     """The unscaled inputs, one line for each row. A row that is skipped has NaN in all of them."""
-    records, separator = _records(rows)
+    columns = encoding["columns"]
+    known_texts = [text for column in columns for text in (column["column"], *column["texts"])]
+    records, separator = _records(rows, known_texts)
     of_site = {} if site is None else {encoding["siteColumn"]: site}
     records = [{**_flat(record), **of_site} for record in records]
-    columns = encoding["columns"]
     if decimal is None:
         decimal = "point" if separator is None else _decimal_of(records, columns, separator)
 

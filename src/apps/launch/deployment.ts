@@ -8,6 +8,7 @@ import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { isLoopback } from '../../live/node/control/loopback.ts';
 import type { Peer } from '../../live/node/transport/transport.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/configuration/node-configuration.ts';
@@ -94,7 +95,7 @@ export function filesIn(folder: string, depth: number): string[] {
     .sort();
 }
 
-const textOf = (file: string): string => orRefuse('read', file, () => readFileSync(file, 'utf8'));
+const textOf = (file: string): string => decodeText(orRefuse('read', file, () => readFileSync(file))).text;
 const isNodeFile = (file: string): boolean =>
   file.endsWith('.yaml') && /(?:^|[{,]\s*)"?roster"?\s*:/mu.test(textOf(file));
 const RosterIds = Schema.fromJsonString(

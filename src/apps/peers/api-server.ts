@@ -112,7 +112,7 @@ function peerRouter({ token, operations, call }: ApiOptions): OperationRouter {
 function inputOf(body: Buffer): Json {
   if (body.length === 0) return {};
   const decoded = decodeText(body);
-  if (decoded.kind === 'refused') throw new OperationRefused('invalid', 'the body is not UTF-8 text');
+  if (decoded.problem !== undefined) throw new OperationRefused('invalid', 'the body is not UTF-8 text');
   try {
     return JSON.parse(decoded.text) as Json;
   } catch {

@@ -4,7 +4,7 @@
  * A folder gets its name only when it is complete. Repeating an interrupted command finishes it.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { isSeq, parseDocument, stringify } from 'yaml';
@@ -13,6 +13,7 @@ import { isLoopback } from '../../live/node/control/loopback.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { primitivesNode } from '../../platform/primitives.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import { readTextFile } from '../../platform/text-file.ts';
 import { publishDraft, replaceFile } from '../../platform/whole-file.ts';
 import type { CarrierName, Shaping } from '../../protocols/tunnels/tunnel/addresses.ts';
 import { mimics } from '../../protocols/tunnels/tunnel/paces.ts';
@@ -180,7 +181,7 @@ function isDraftOf(key: string, folder: string): boolean {
 }
 
 function listClient(file: string, name: string, key: string): void {
-  const document = parseDocument(readFileSync(file, 'utf8'));
+  const document = parseDocument(readTextFile(file));
   const clients = document.errors.length === 0 ? document.get('clients') : undefined;
   if (!isSeq(clients)) {
     throw fileRefused(file, 'cannot be changed safely: save it as plain YAML in UTF-8, with a list under "clients"');

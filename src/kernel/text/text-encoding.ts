@@ -1,66 +1,118 @@
-/** Tells the encoding of a text file from its bytes, and decodes it. Also decodes the escapes of URLs. */
+/** Turns the bytes of a user's file into text. Also decodes the escapes of URLs. */
 
-/** A large file is validated in pieces of this size, so that its text is never in memory at once. */
+/** A large file is decoded in pieces of this size, so that its text is never in memory at once. */
 const pieceBytes = 1024 * 1024;
 
-/** The name of a text's encoding, as TextDecoder knows it; what is neither UTF-8 nor UTF-16 counts as Windows-1252. */
-export function detectTextEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252' {
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le';
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be';
-  // Without a byte order mark, every other byte of Latin text in UTF-16 is 0.
-  const zeros = [0, 0];
-  const looked = Math.min(bytes.length, 4_096);
-  for (let index = 0; index < looked; index += 1) if (bytes[index] === 0) zeros[index % 2]! += 1;
-  if (zeros[1]! > looked / 4 && zeros[0]! < looked / 16) return 'utf-16le';
-  if (zeros[0]! > looked / 4 && zeros[1]! < looked / 16) return 'utf-16be';
-  return isUtf8(bytes) ? 'utf-8' : 'windows-1252';
+/** Why a file is no text that can be trusted. */
+export interface TextProblem {
+  /** The end of a sentence about the file. */
+  readonly message: string;
+  readonly at?: { readonly line: number; readonly column: number };
 }
 
-function isUtf8(bytes: Uint8Array): boolean {
-  const decoder = new TextDecoder('utf-8', { fatal: true });
-  try {
-    for (let at = 0; at < bytes.length; at += pieceBytes) {
-      decoder.decode(bytes.subarray(at, at + pieceBytes), { stream: true });
-    }
-    decoder.decode();
-    return true;
-  } catch {
-    return false;
+export interface DecodedText {
+  /** A name that TextDecoder knows. */
+  readonly encoding: string;
+  /** The text without its byte order mark. Bytes that do not fit the encoding are U+FFFD. */
+  readonly text: string;
+  /** The same text in pieces, for a large file. */
+  readonly pieces: () => Iterable<string>;
+  readonly problem: TextProblem | undefined;
+}
+
+/** A code page, or a clause that says why none was chosen. */
+export type CodePageGuess = { readonly page: string } | { readonly whyNone: string };
+
+/**
+ * The text of a file in UTF-8, or in UTF-16 if it begins with a byte order mark or a Latin letter (YAML 1.2 §5.2).
+ *
+ * Older encodings can only be guessed, and a guess must not change what a scenario or a key means. So only tables pass
+ * `guessCodePage`. It is never asked about valid UTF-8.
+ */
+export function decodeText(bytes: Uint8Array, guessCodePage?: () => CodePageGuess): DecodedText {
+  const [first, second] = bytes;
+  let encoding = 'UTF-8';
+  if ((first === 0xff && second === 0xfe) || second === 0) encoding = 'UTF-16LE';
+  if ((first === 0xfe && second === 0xff) || first === 0) encoding = 'UTF-16BE';
+
+  const head = new TextDecoder(encoding).decode(bytes.subarray(0, 1_024));
+  if (/^[^\r\n]*\0/u.test(head)) return decodedAs(bytes, encoding, { message: 'is not text' });
+  if (findOddPiece(bytes, encoding) === undefined) return decodedAs(bytes, encoding);
+  if (head.includes('\0') || first === 0 || second === 0) return decodedAs(bytes, encoding, { message: 'is not text' });
+
+  const guess = encoding === 'UTF-8' ? guessCodePage?.() : undefined;
+  if (guess !== undefined && 'page' in guess) return decodedAs(bytes, guess.page, findOddByte(bytes, guess.page));
+  return decodedAs(bytes, encoding, findOddByte(bytes, encoding, guess?.whyNone));
+}
+
+const decodedAs = (bytes: Uint8Array, encoding: string, problem?: TextProblem): DecodedText => ({
+  encoding,
+  problem,
+  pieces: () => decodePieces(bytes, encoding),
+  get text() {
+    return [...decodePieces(bytes, encoding)].join('');
+  },
+});
+
+/** The text of a file in UTF-8 or UTF-16. For any other file, throws `Refused` with the place of the first odd byte. */
+export function requireText(
+  file: string,
+  bytes: Uint8Array,
+  Refused: new (message: string, file: string) => Error,
+): string {
+  const { text, problem } = decodeText(bytes);
+  if (problem === undefined) return text;
+  const { at, message } = problem;
+  throw new Refused(at === undefined ? `${file} ${message}` : `${file}:${at.line}:${at.column}: ${message}`, file);
+}
+
+/** Always streams, because some releases of Node otherwise read Windows-1252 as Latin-1, which has no € or “. */
+export function* decodePieces(bytes: Uint8Array, encoding: string, isStrict = false): Generator<string> {
+  const decoder = new TextDecoder(encoding, { fatal: isStrict });
+  for (let at = 0; at < bytes.length; at += pieceBytes) {
+    const piece = decoder.decode(bytes.subarray(at, at + pieceBytes), { stream: true });
+    yield at + pieceBytes < bytes.length ? piece : piece + decoder.decode();
   }
 }
 
-// From the bytes of a file that people write to its text: UTF-8, or UTF-16 as some editors of Windows save it.
-//
-// Older encodings cannot be told from one another, so such a file is refused with the place of its first letter that is
-// no UTF-8.
+/** The offset of the first piece that does not fit the encoding. */
+function findOddPiece(bytes: Uint8Array, encoding: string): number | undefined {
+  let offset = 0;
+  try {
+    for (const _ of decodePieces(bytes, encoding, true)) offset += pieceBytes;
+    return undefined;
+  } catch {
+    return offset;
+  }
+}
 
-export type DecodedText =
-  | { readonly kind: 'text'; readonly text: string }
-  /** `message` is the end of a sentence about the file. */
-  | {
-      readonly kind: 'refused';
-      readonly message: string;
-      readonly at: { readonly line?: number; readonly column?: number };
-    };
+/** Decodes the odd piece byte by byte, because a decoder does not say where it fails. */
+function findOddByte(bytes: Uint8Array, encoding: string, remark?: string): TextProblem | undefined {
+  const oddPiece = findOddPiece(bytes, encoding);
+  if (oddPiece === undefined) return undefined;
 
-/** The text of a file, without a byte-order mark. */
-export function decodeText(bytes: Uint8Array): DecodedText {
-  const label = detectTextEncoding(bytes);
-  const isWhole = !label.startsWith('utf-16') || bytes.length % 2 === 0;
-  if (label !== 'windows-1252' && isWhole) return { kind: 'text', text: new TextDecoder(label).decode(bytes) };
-  if (!isWhole) return { kind: 'refused', message: 'is not UTF-8 text', at: {} };
-  if (bytes.subarray(0, 1_024).includes(0)) return { kind: 'refused', message: 'is not text', at: {} };
-  // The text as UTF-8 would have it is equal up to the first invalid byte.
-  const again = new TextEncoder().encode(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes));
-  const first = again.findIndex((byte, index) => byte !== bytes[index]);
-  const lines = new TextDecoder('utf-8').decode(bytes.subarray(0, first)).split('\n');
-  const byte = bytes[first]!;
-  // Most such files come from Windows in Western Europe; the letter helps to find the place even where it is another
-  // one.
-  const letter = new TextDecoder('windows-1252').decode(Uint8Array.of(byte));
-  const sign = `0x${byte.toString(16).toUpperCase()}, which is "${letter}" in Windows-1252`;
-  const message = `is not UTF-8 text: found the byte ${sign}; save the file as UTF-8`;
-  return { kind: 'refused', message, at: { line: lines.length, column: lines.at(-1)!.length + 1 } };
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  const at = { line: 1, column: 1 };
+  let odd = 0;
+  let lastLetter = '';
+  try {
+    for (let start = 0; start < bytes.length;) {
+      const end = start + (start < oddPiece ? pieceBytes : 1);
+      const text = decoder.decode(bytes.subarray(start, end), { stream: true });
+      start = end;
+      if (text === '') continue;
+      const lines = (lastLetter === '\r' ? text.replace(/^\n/u, '') : text).split(/\r\n?|\n/u);
+      at.line += lines.length - 1;
+      at.column = (lines.length > 1 ? 1 : at.column) + lines.at(-1)!.length;
+      [odd, lastLetter] = [end, text.at(-1)!];
+    }
+  } catch {
+    // `at` is now the place of the odd byte.
+  }
+  const found = [`the byte 0x${bytes[odd]!.toString(16).toUpperCase().padStart(2, '0')}`, remark ?? []]
+    .flat()
+    .join(', ');
+  return { message: `is not ${encoding} text: found ${found}; save the file as UTF-8`, at };
 }
 
 /** Decodes the percent escapes of a part of a URL. Text with an invalid escape is taken literally. */

@@ -8,7 +8,7 @@
  *
  * What Orrery reads in a table:
  * - fields: between commas, semicolons, tabs, "|" or spaces; in quotes (RFC 4180); a line `sep=;` is respected.
- * - text: UTF-8, UTF-16, or else Windows-1252, with a note; any line ends; optionally gzipped.
+ * - text: UTF-8, UTF-16, or a code page of Excel, with a note; any line ends; optionally gzipped.
  * - header: the row that names the label column, at any position; titles and remarks above it, empty rows and remarks
  *   below the table are skipped. Columns without names are called `1`, `2` ….
  * - label: `training.label`; else the column `label`, `labels`, `class` or `target`, in any letter case; else the last
@@ -387,7 +387,7 @@ function notesOf(
 ): string[] {
   const notes: string[] = [];
   const lost = kept.withGaps;
-  if (encoding === 'Windows-1252') notes.push('It is not UTF-8 text and was read as Windows-1252.');
+  if (!encoding.startsWith('UTF-')) notes.push(`It is not UTF-8 text and was read as ${encoding}.`);
   const isObvious = outputs.length !== 1 || /^(?:label|labels|class|target)$/iu.test(columns[label]!);
   if (!isObvious) notes.push(`The column ${quoted(columns[label]!)} is what is learned.`);
   if (lost > 0) {

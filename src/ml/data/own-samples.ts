@@ -21,13 +21,14 @@ import { bytesPerLabel, labelsOf } from './labels.ts';
 import type { OwnOptions } from './own-options.ts';
 import { groupRowsByPerson, rowsOfGroups, stratified, stratifiedGroups, type Split } from './splits.ts';
 import { checkedSplit, scaledRows, statisticsOf, type LabelledTable } from './standardised-features.ts';
+import type { CodePageClues } from './table/code-page.ts';
 import type { PartitionKeys } from './table/partition-keys.ts';
 import type { TableReading } from './table/reading.ts';
 import { quoted } from './table/values.ts';
 import { allTextBytesMax, packTexts, type TextDataset } from './texts.ts';
 
 /** One of the files of a data set. Those for training are first. */
-export interface DataFile extends NamedFile {
+export interface DataFile extends NamedFile, CodePageClues {
   readonly isTest: boolean;
   /** Why the file could not be read. */
   readonly problem?: string;

@@ -39,10 +39,10 @@ export function sqlBundleOf(pattern: string, inputs: Set<string>): FoundBundle |
 
   const texts: string[] = [];
   for (const file of files) {
-    const decoded = decodeText(readFileSync(file));
-    if (decoded.kind !== 'text') return decoded.message;
-    if (decoded.text.includes('\0')) return 'is not text: dump the database with --format=plain';
-    texts.push(decoded.text);
+    const { text, problem } = decodeText(readFileSync(file));
+    if (text.includes('\0')) return 'is not text: dump the database with --format=plain';
+    if (problem !== undefined) return problem.message;
+    texts.push(text);
   }
   return bundleWith(texts.join('\n;'));
 }

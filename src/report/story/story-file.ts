@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { FailureStory } from '../../analysis/results/story.ts';
 import { isOwnFailure } from '../../judge/verdict.ts';
-import { detectTextEncoding } from '../../kernel/text/text-encoding.ts';
+import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { writeOwnFiles } from '../../platform/own-files.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { jsonKind } from '../file-kinds.ts';
@@ -24,8 +24,7 @@ export function readJsonFile(path: string): unknown {
   if (!found.isFile() || found.size > fileBytesMax) {
     throw new Error(`${path} is no file of at most ${fileBytesMax} bytes`);
   }
-  const bytes = readFileSync(path);
-  return JSON.parse(new TextDecoder(detectTextEncoding(bytes)).decode(bytes));
+  return JSON.parse(decodeText(readFileSync(path)).text);
 }
 
 /** The stored story; undefined if its file is missing, damaged, of a later format or of another run. */

@@ -11,6 +11,7 @@ import { contradiction, parseSegmentTable, type SegmentTable } from '../../judge
 import { TraceOfOtherFormat, TraceRefused, type ChainName } from '../../judge/trace-format.ts';
 import { TraceReader, type ByteSource } from '../../judge/trace-reader.ts';
 import type { Sha256 } from '../../kernel/storage/blobs.ts';
+import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 import type { EventSource } from './event-reader.ts';
@@ -112,7 +113,7 @@ function present(folder: string, name: string): string {
 
 function readText(folder: string, name: string): string {
   const path = present(folder, name);
-  return orRefuse('read', path, () => readFileSync(path, 'utf8'));
+  return orRefuse('read', path, () => decodeText(readFileSync(path)).text);
 }
 
 function readVerdict(folder: string): VerdictFile {

@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
 import { parseJson } from '../../kernel/values/plain-values.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
@@ -105,7 +106,7 @@ type Manifest = { readonly name?: string; readonly version?: string; readonly im
 
 function readManifest(folder: string): Manifest {
   const path = join(folder, 'package.json');
-  return Object(parseJson(orRefuse('read', path, () => readFileSync(path, 'utf8')))) as Manifest;
+  return Object(parseJson(decodeText(orRefuse('read', path, () => readFileSync(path))).text)) as Manifest;
 }
 
 const listTargets = (target: unknown): string[] =>

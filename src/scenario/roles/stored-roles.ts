@@ -12,6 +12,7 @@ import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
+import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { IgnoreRules } from '../../platform/ignored-files.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 
@@ -215,7 +216,7 @@ function packageAt(folder: string): { readonly type: ManifestWords['type'] } {
   const packageFolder = nearestWith(folder, manifestName);
   if (packageFolder === undefined) return { type: undefined };
   try {
-    const { type } = JSON.parse(readFileSync(join(packageFolder, manifestName), 'utf8')) as { type?: unknown };
+    const { type } = JSON.parse(decodeText(readFileSync(join(packageFolder, manifestName))).text) as { type?: unknown };
     return { type: type === 'module' || type === 'commonjs' ? type : undefined };
   } catch {
     return { type: undefined }; // Node says what is wrong with it.

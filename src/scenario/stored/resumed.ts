@@ -5,6 +5,7 @@ import type { SectionDefinition } from '../../authoring/protocols/define.ts';
 import { checkpointScenarioFile, type CheckpointDefinition } from '../../authoring/protocols/results/checkpoints.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
+import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { parseJson } from '../../kernel/values/plain-values.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
 import { youngerKey, type Registry } from '../registry.ts';
@@ -69,13 +70,13 @@ function locate(folder: string, root: SourceNode, registry: Registry, file: stri
 /** Up to 0.5.0, the folder of a single round had no copy of the run's scenario. */
 function readEarlierScenario(folder: string): SourceNode | undefined {
   const file = [join(folder, checkpointScenarioFile), join(runOfCheckpoint(folder), resolvedFileName)].find(existsSync);
-  const parsed = file === undefined ? undefined : parseSource(readFileSync(file, 'utf8'), file);
+  const parsed = file === undefined ? undefined : parseSource(decodeText(readFileSync(file)).text, file);
   return parsed?.kind === 'parsed' ? parsed.root : undefined;
 }
 
 function hasPassed(folder: string): boolean {
   const file = join(folder, 'verdict.json');
-  const content = existsSync(file) ? parseJson(readFileSync(file, 'utf8')) : undefined;
+  const content = existsSync(file) ? parseJson(decodeText(readFileSync(file)).text) : undefined;
   return isRecord(content) && content['verdict'] === 'pass';
 }
 

@@ -181,9 +181,9 @@ describe('the texts of a table stay as they are written', () => {
     }
   });
 
-  test('a row that is not UTF-8 changes no other', () => {
+  test('a row that is not UTF-8 among others that are is refused with its line', () => {
     const bytes = Buffer.concat([Buffer.from('text,label\r\nGrüße,0\r\n'), Buffer.from('café \x80,1\r\n', 'latin1')]);
-    expect(readRows('csv:a.csv', bytes).map(({ text }) => text)).toEqual(['Grüße', 'café €']);
+    expect(() => readRows('csv:a.csv', bytes)).toThrow('a.csv:3: is not UTF-8 text');
   });
 
   test.for(['text', 'category'] as const)(

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { failureShape } from '../../../judge/failure-shape.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { messageLine } from '../../../kernel/node/timer-names.ts';
+import { decodeText } from '../../../kernel/text/text-encoding.ts';
 import { readHead, refuseForeignFile, writeOwnFiles, type FileKind } from '../../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
@@ -75,8 +76,7 @@ export class SearchFolder {
     const files = filesIn(this.#foundFolder).filter((file) => /\.ya?ml$/u.test(file));
     return files.flatMap((file) => {
       const path = join(this.#foundFolder, file);
-      // An editor may have saved it as UTF-16, which pads ASCII with zeros.
-      const head = readHead(path, originBytesMax).toString().replaceAll('\0', '');
+      const head = decodeText(readHead(path, originBytesMax)).text;
       const { name, seed, key = '', causeKey = '' } = originLine.exec(head)?.groups ?? {};
       if (name !== this.#planned.scenario.name) return [];
       return [{ path, seed: Number(seed), isCurrent: this.#keys.accepted.has(key), causeKey }];

@@ -1,11 +1,12 @@
 /** The accounts of a live chain: what each holds, and the names that the network's folder has for them. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { Balances } from '../../../actors/chain/explorer/balances.ts';
 import { toBigInt } from '../../../kernel/numbers/integers.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { orRefuse } from '../../../platform/refused.ts';
+import { readTextFile } from '../../../platform/text-file.ts';
 import { accountKey, jobKey, proposalKey, stakeKey } from '../../../protocols/chain/ledger/entries.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { nodeAt, parseSource, plainValue } from '../../../scenario/text/source.ts';
@@ -36,7 +37,7 @@ const areKeys = Schema.is(Schema.Record(Schema.String, Schema.Struct({ account: 
 
 function namesInScenario(file: string): Named[] {
   if (!existsSync(file)) return [];
-  const text = orRefuse('read', file, () => readFileSync(file, 'utf8'));
+  const text = readTextFile(file);
   const parsed = parseSource(text, file);
   if (parsed.kind === 'broken') throw new CommandRefused(problemText(parsed.problem));
   const given = nodeAt(parsed.root, ['ledger', 'keys']);

@@ -1,12 +1,12 @@
 /** How a command reaches the validators of an open chain from a stranger's folder: over libp2p, with no token. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { isRecord } from '../../../kernel/values/rich-values.ts';
 import type { Visit, VisitOptions } from '../../../live/node/open/visit.ts';
-import { orRefuse } from '../../../platform/refused.ts';
+import { readTextFile } from '../../../platform/text-file.ts';
 import { openingOfLedger } from '../../../protocols/chain/ledger/opening.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
 import { parseSource, plainValue } from '../../../scenario/text/source.ts';
@@ -27,11 +27,9 @@ export function asOpenGenesis(genesis: Files['checkpoint'], file: string): OpenG
   throw new CommandRefused(`${file} is a checkpoint, but admits no strangers: ${advice}`);
 }
 
-const textOf = (file: string): string => orRefuse('read', file, () => readFileSync(file, 'utf8'));
-
 /** The keys of a node's configuration, unchecked. */
 export function nodeWordsIn(file: string): ValueMap {
-  const parsed = parseSource(textOf(file), file);
+  const parsed = parseSource(readTextFile(file), file);
   if (parsed.kind === 'broken') throw new CommandRefused(problemText(parsed.problem));
   const words = plainValue(parsed.root);
   if (isRecord(words)) return words as ValueMap;
@@ -137,6 +135,6 @@ export function gatewayOf(call: Call): Gateway | undefined {
   if (known !== undefined || !existsSync(file) || !existsSync(configuration)) return known;
   const words = nodeWordsIn(configuration);
   if (!isStrangerId(String(words['id']))) return undefined;
-  const genesis = asOpenGenesis(parseFile('checkpoint', file, textOf(file)), file);
+  const genesis = asOpenGenesis(parseFile('checkpoint', file, readTextFile(file)), file);
   return enter({ genesis, addresses: textsAt(words, 'bootstrap'), folder }, call.terminal);
 }

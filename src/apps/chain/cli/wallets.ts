@@ -10,7 +10,7 @@ import { readSecret } from '../../../live/service/configuration/secret-file.ts';
 import { keyFileOf, readKeyFile } from '../../../live/service/network/key-files.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
-import { orRefuse } from '../../../platform/refused.ts';
+import { readTextFile } from '../../../platform/text-file.ts';
 import { deployedSecret, type KeyUse } from '../../../protocols/chain/acts.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { nodeAt, parseSource, plainValue } from '../../../scenario/text/source.ts';
@@ -97,10 +97,7 @@ export function accountToRead(text: string, call: Call): string {
   const file = join(folderOf(call), 'chain.yaml');
   const wallet = walletFileOf(text, call);
   if (!isName(text) || existsSync(wallet) || !existsSync(file)) return accountOf(text, call);
-  const parsed = parseSource(
-    orRefuse('read', file, () => readFileSync(file, 'utf8')),
-    file,
-  );
+  const parsed = parseSource(readTextFile(file), file);
   if (parsed.kind === 'broken') throw new CommandRefused(problemText(parsed.problem));
   const given = nodeAt(parsed.root, ['ledger', 'keys', text, 'account']);
   const account = given && plainValue(given);

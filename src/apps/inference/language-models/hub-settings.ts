@@ -1,6 +1,7 @@
 /** The environment variables of Hugging Face, with the meaning that huggingface_hub gives them (constants.py). */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { decodeText } from '../../../kernel/text/text-encoding.ts';
 import { LanguageModelRefused, refuse } from '../../../ml/language/refused.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 
@@ -67,7 +68,7 @@ export function storedAuthorization(environment: Environment): string | undefine
   const path = pathIn(environment, 'HF_TOKEN_PATH') ?? below(huggingFaceHome(environment), 'token');
   if (isTrue(environment['HF_HUB_DISABLE_IMPLICIT_TOKEN']) || path === undefined || !existsSync(path)) return undefined;
   return bearer(
-    orRefuseAs(LanguageModelRefused, 'read', path, () => readFileSync(path, 'utf8')),
+    orRefuseAs(LanguageModelRefused, 'read', path, () => decodeText(readFileSync(path)).text),
     path,
   );
 }

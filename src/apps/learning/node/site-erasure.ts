@@ -15,6 +15,7 @@ import type { PersonRules } from '../../../ml/data/sites/site-persons.ts';
 import { defaultPolicy, namedPersonColumn, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
 import { readSiteTable, type WantedColumn } from '../../../ml/data/sites/site-table.ts';
+import type { CodePageClues } from '../../../ml/data/table/code-page.ts';
 import { partitionKeysOf } from '../../../ml/data/table/partition-keys.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
@@ -36,7 +37,10 @@ export interface FoundRows {
 }
 
 /** The values of a column in one file, or the refusal of that file. */
-function readColumn(entry: FolderEntry, column: WantedColumn): readonly string[] | SiteRefused | DatasetRefused {
+function readColumn(
+  entry: FolderEntry & CodePageClues,
+  column: WantedColumn,
+): readonly string[] | SiteRefused | DatasetRefused {
   const file = { ...entry, isTest: false, keys: partitionKeysOf(entry.name) };
   try {
     return readSiteTable([file], [column], {}, gunzipData).columns[0]!.categories;
@@ -50,7 +54,7 @@ function readColumn(entry: FolderEntry, column: WantedColumn): readonly string[]
  * The ids in one file. Undefined if it has no such column, or is set aside and is no table. A training on text may find
  * other rows in a file than a training on numbers does (table/prose.ts), so the file is read in both ways.
  */
-function readIds(entry: FolderEntry, name: string): readonly string[] | undefined {
+function readIds(entry: FolderEntry & CodePageClues, name: string): readonly string[] | undefined {
   const asNumbers = readColumn(entry, { name, as: 'category' });
   const asText = readColumn(entry, { name, as: 'text' });
   const textIds = asText instanceof Error ? undefined : asText;
@@ -73,7 +77,7 @@ export async function findRows(site: string, column: string, persons: readonly s
     const { entries } = await readSiteTables(dirname(site), basename(site), {});
     const isFolder = statSync(site).isDirectory();
     const tables = entries.flatMap((entry) => {
-      const ids = readIds(entry, column)?.filter((id) => keys.has(spellingKeyOf(id)));
+      const ids = readIds({ ...entry, knownTexts: persons }, column)?.filter((id) => keys.has(spellingKeyOf(id)));
       return ids === undefined ? [] : [{ path: isFolder ? join(site, entry.name) : site, ids }];
     });
     if (tables.length === 0) throw new FolderRefused(`${site} has no table with the column ${quoted(column)}`, site);

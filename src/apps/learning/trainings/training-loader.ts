@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { decodeText } from '../../../kernel/text/text-encoding.ts';
 import { summaryFile } from '../../../live/service/data/data-summary.ts';
 import { type NodeLog, logNotes } from '../../../live/service/monitoring/node-log.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
@@ -97,7 +98,7 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
   }
 
   #wordsOf({ scenario }: TrainingEntry): ValueMap {
-    return wordsOf(readFileSync(this.#parts.files.inputPath(scenario), 'utf8'), 'the scenario');
+    return wordsOf(decodeText(readFileSync(this.#parts.files.inputPath(scenario))).text, 'the scenario');
   }
 
   async load(training: TrainingEntry): Promise<LoadedTraining> {
@@ -125,7 +126,7 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
   async postRequest(training: TrainingEntry, notes: readonly string[]): Promise<void> {
     const { folder, files, log, checkAnswer } = this.#parts;
     const digest = digestOfTraining(training);
-    const scenario = readFileSync(files.inputPath(training.scenario), 'utf8');
+    const scenario = decodeText(readFileSync(files.inputPath(training.scenario))).text;
     // An answer may take days. Until then the node holds neither data nor a trainer, and could not play.
     this.loaded = undefined;
     await stopIdlePrograms();

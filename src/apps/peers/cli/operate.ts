@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
 import { printable, printableJson } from '../../../kernel/text/plain-words.ts';
+import { decodeText } from '../../../kernel/text/text-encoding.ts';
 import { keepEarlierContent, isReplaceable, type FileKind } from '../../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
@@ -155,11 +156,9 @@ async function bytesOf(source: AsyncIterable<string | Buffer> | readonly never[]
 }
 
 function textOf(bytes: Buffer): string {
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes).replace(/\r?\n$/u, '');
-  } catch {
-    throw new OperationRefused('invalid', 'standard input is not UTF-8 text');
-  }
+  const { text, problem } = decodeText(bytes);
+  if (problem !== undefined) throw new OperationRefused('invalid', 'standard input is not UTF-8 text');
+  return text.replace(/\r?\n$/u, '');
 }
 
 function jsonOf(text: string, name: string): unknown {

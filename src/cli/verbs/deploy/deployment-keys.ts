@@ -5,6 +5,7 @@ import { rosterEntries } from '../../../deploy/edited-files.ts';
 import { siteKeysIn, type FoundRoster, type KeyHistory } from '../../../deploy/site-keys.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { decodeText } from '../../../kernel/text/text-encoding.ts';
 import { allFileNames } from '../../../live/service/data/system-files.ts';
 import { keyFileOf, newKey, readKeyFile, saveKeyFiles } from '../../../live/service/network/key-files.ts';
 import { keepFolderOutOfGit } from '../../../platform/git-ignore.ts';
@@ -121,7 +122,7 @@ export function chooseKeys(
     words: keyWords(keys, nodes, [...made.keys()], { ofSites, listed, hasCopies: copies.size > 0 }),
     pemOf(node) {
       if (node in ofSites) return undefined;
-      return made.get(node) ?? readFileSync(join(keys, keyFileOf(node)), 'utf8');
+      return made.get(node) ?? decodeText(readFileSync(join(keys, keyFileOf(node)))).text;
     },
     save() {
       saveKeyFiles(keys, made);

@@ -7,7 +7,6 @@
  * unchanged role fails; 130 when it was interrupted. It uses no ledger, because the same mutant is hardly
  * ever run again.
  */
-import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { memoryOfOneJob } from '../../../analysis/hunt/job-memory.ts';
 import { planHunt } from '../../../analysis/hunt/plan.ts';
@@ -19,7 +18,7 @@ import type { Mutant } from '../../../analysis/mutation/mutants.ts';
 import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { counted, printableJson } from '../../../kernel/text/plain-words.ts';
 import { roleTitleOf } from '../../../kernel/user-code/modules.ts';
-import { orRefuse } from '../../../platform/refused.ts';
+import { readTextFile } from '../../../platform/text-file.ts';
 import { checkCoveragePaths, writeCoverage } from '../../../report/hunt/coverage-files.ts';
 import {
   enoughKilled,
@@ -138,7 +137,7 @@ class Choice {
   };
 
   #declaredIn(file: string, all: readonly Mutant[]): ReadonlyMap<string, string> {
-    const text = orRefuse('read', file, () => readFileSync(file, 'utf8'));
+    const text = readTextFile(file);
     const names = new Set(all.map(({ name }) => name));
     const declared = readDeclared(text, file, names);
     if (declared.kind === 'refused') throw new CommandRefused(declared.message);

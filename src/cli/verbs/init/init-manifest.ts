@@ -1,7 +1,8 @@
 /** The package.json of a project that `orrery init` writes, and how that project depends on Orrery. */
-import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { readTextFile } from '../../../platform/text-file.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 
@@ -62,7 +63,7 @@ export function readManifest(folder: string): { readonly manifest: Manifest; rea
   const path = join(folder, 'package.json');
   if (!existsSync(path)) return undefined;
   try {
-    const text = readFileSync(path, 'utf8').trimStart();
+    const text = readTextFile(path);
     const manifest: unknown = JSON.parse(text);
     if (!isTable(manifest)) throw new TypeError('it is not an object');
     const wrong = tableKeys.find((key) => key in manifest && !isTable(manifest[key]));

@@ -12,7 +12,7 @@ import { ed25519Pure } from '../../../crypto/ed25519.ts';
 import { secretBytes } from '../../../crypto/identity.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
-import { detectTextEncoding } from '../../../kernel/text/text-encoding.ts';
+import { decodeText } from '../../../kernel/text/text-encoding.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { createFile, syncFolder } from '../../../platform/whole-file.ts';
 import { IdentityRefused, OtherIdentity } from './refused.ts';
@@ -119,8 +119,7 @@ function readPrivately(path: string): string {
       );
     }
     if (size > fileBytesMax) return '';
-    const bytes = readFileSync(file);
-    return new TextDecoder(detectTextEncoding(bytes)).decode(bytes);
+    return decodeText(readFileSync(file)).text;
   } finally {
     closeSync(file);
   }

@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parse } from 'yaml';
+import { decodeText } from '../../../kernel/text/text-encoding.ts';
 import { membersPath } from '../../node/control/answers.ts';
 import { controlAddressOf } from '../configuration/node-words.ts';
 import { membersIn, membersLabel } from '../machine/member-places.ts';
@@ -96,7 +97,7 @@ type ComposeService = {
 
 /** The services of a Compose file. A port is published on this machine, as `127.0.0.1:7070:7070`. */
 export function composeServices(file: string): ComposeService[] {
-  const { services = {} } = (parse(readFileSync(file, 'utf8'), { merge: true }) ?? {}) as ComposeWords;
+  const { services = {} } = (parse(decodeText(readFileSync(file)).text, { merge: true }) ?? {}) as ComposeWords;
   return Object.entries(services).map(([name, { ports = [], environment, labels }]) => ({
     name,
     members: typeof labels?.[membersLabel] === 'string' ? labels[membersLabel].split(' ') : [],
@@ -129,7 +130,7 @@ function configurationsUnder(folder: string, depth: number): Configured[] {
     const path = join(folder, entry.name);
     if (entry.isDirectory()) return depth > 1 ? configurationsUnder(path, depth - 1) : [];
     if (!entry.name.endsWith('.yaml')) return [];
-    const words = parse(readFileSync(path, 'utf8')) as Words;
+    const words = parse(decodeText(readFileSync(path)).text) as Words;
     return typeof words === 'object' && words !== null && 'roster' in words ? [{ path, words }] : [];
   });
 }
@@ -173,7 +174,7 @@ function readWordsBeside(folder: string): Readonly<Record<string, unknown>> | un
   const file = join(parent, 'node.yaml');
   try {
     if (!statSync(file).isFile() || statSync(file).size > configurationBytesMax) return undefined;
-    const words: Record<string, unknown> = parse(readFileSync(file, 'utf8'), { logLevel: 'error' }) ?? {};
+    const words: Record<string, unknown> = parse(decodeText(readFileSync(file)).text, { logLevel: 'error' }) ?? {};
     const { data } = words;
     return typeof data === 'string' && resolve(parent, data) === resolve(folder) ? words : undefined;
   } catch {

@@ -4,7 +4,7 @@
  * The vault with the privacy account never moves and is never copied, so no kill can lose or double a budget. The old
  * key leaves first and the new one arrives last: in between no node starts, and `orrery node join` can be repeated.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
   derivePublicKey,
@@ -26,6 +26,7 @@ import { ed25519Node } from '../../../platform/ed25519.ts';
 import { gitIgnoreName } from '../../../platform/git-ignore.ts';
 import { matchesGlob } from '../../../platform/newer-node.ts';
 import { orRefuse } from '../../../platform/refused.ts';
+import { readTextFile } from '../../../platform/text-file.ts';
 import { publishDraft, syncFolder } from '../../../platform/whole-file.ts';
 import { identityFileName, readKey } from '../../node/storage/identity.ts';
 import {
@@ -114,7 +115,7 @@ type Places = Pick<NodeConfiguration, 'data' | 'roster'>;
 
 function signedRostersAt({ data, roster: configured }: Places): SignedRoster[] {
   return [join(data, keptRosterName), configured].filter(existsSync).flatMap((file) => {
-    const roster = parseRosterText(orRefuse('read', file, () => readFileSync(file, 'utf8')));
+    const roster = parseRosterText(readTextFile(file));
     return typeof roster === 'string' ? [] : [roster];
   });
 }

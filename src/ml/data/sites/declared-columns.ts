@@ -61,6 +61,7 @@ export const wantedColumns = (encoding: Encoding, scaledColumns: readonly string
     name,
     as: isProse === true ? 'text' : categories.length > 0 ? 'category' : 'number',
     known: literalCategories(categories),
+    categories,
     ...(scaledColumns.includes(name) && { scale }),
   }));
 

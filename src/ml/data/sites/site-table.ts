@@ -152,7 +152,8 @@ export function readSiteTable(
   const textColumns = wanted.filter(({ as }) => as === 'text').map(({ name }) => name);
   const { personColumn, isPrivate } = options;
   const names = wanted.map(({ name }) => name);
-  const files = given.map((file) => ({ ...file, textColumns, isPrivate, declaredColumns: names }));
+  const declaredTexts = [...names, ...wanted.flatMap(({ categories = [] }) => categories)];
+  const files = given.map((file) => ({ ...file, textColumns, isPrivate, declaredTexts, declaredColumns: names }));
   const first = openTableFile(files[0]!, null, gunzip);
   const places = requireColumns(first.name, first.layout.columns, names);
   const [personPlace] = requireColumns(

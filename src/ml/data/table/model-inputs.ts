@@ -219,8 +219,9 @@ export function readModelInputs(
     known: new Set(texts),
   }));
   const names = wanted.map(({ name }) => name);
+  const knownTexts = [...names, ...features.flatMap(({ texts }) => texts), ...encoding.outputs];
   const opened = files
-    .map((source) => openByName(source, names[0]!, gunzip))
+    .map((source) => openByName({ ...source, knownTexts }, names[0]!, gunzip))
     .map((file) => ({ file, order: placesIn(file, names, encoding.siteColumn), kept: placesIn(file, options.keep) }));
 
   const read = new NamedColumns(wanted);

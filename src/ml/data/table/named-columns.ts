@@ -28,6 +28,8 @@ export interface WantedColumn {
   readonly as: 'number' | 'category' | 'text';
   /** Categories that are no gaps in a text file either, such as "NA". */
   readonly known?: ReadonlySet<string>;
+  /** All its declared categories, whose letters tell the code page of a file. */
+  readonly categories?: readonly string[];
   /** The declared scale of its numbers. In a private file, it tells whether 1.234 is a fraction or has thousands. */
   readonly scale?: ColumnScale | undefined;
 }

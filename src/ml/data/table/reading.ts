@@ -2,7 +2,6 @@
 import type { ConsentDeclarations } from '../persons/declarations.ts';
 import type { ModelColumn } from './earlier-model.ts';
 import type { Separator } from './rows.ts';
-import type { Encoding } from './text.ts';
 import type { Decimal } from './values.ts';
 
 /** How a column is encoded as features. */
@@ -18,7 +17,7 @@ export interface FeatureReading {
 
 export interface TableReading {
   readonly file: string;
-  readonly encoding: Encoding;
+  readonly encoding: string;
   readonly separator: Separator;
   readonly decimal: Decimal;
   /** The line that names the columns; null where none does. */

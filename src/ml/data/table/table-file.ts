@@ -171,8 +171,7 @@ const isJson = ({ name, bytes, isJsonLines }: DataFile): boolean =>
 export function readTypedTable(source: TableSource, gunzip: Gunzip): TypedTable | undefined {
   if (source.problem !== undefined) return undefined;
   if (!isJson(source)) return isTypedTable(source.bytes) ? unpackTable(source) : undefined;
-  const { textColumns = [], isPrivate = false } = source;
-  return readJsonLines(source.name, openText(source, gunzip, textColumns.length > 0 || isPrivate));
+  return readJsonLines(source.name, openText(source, gunzip));
 }
 
 const withItems = (table: TypedTable | undefined): TypedTable | undefined =>
@@ -199,7 +198,7 @@ export function openTableFile(
     return openTyped(source, withPrivateKeys(source, table), asked, hasProse);
   }
 
-  const written = openText(source, gunzip, hasProse || isPrivate);
+  const written = openText(source, gunzip);
   if (isPrivate && !isDecoded) return openPrivateText(source, written);
   const open = ({ pieces }: TableText): ReturnType<typeof layoutWithKeys> =>
     layoutWithKeys(source, (label) => (isDecoded ? plainLayoutOf : layoutOf)(name, pieces, label, textColumns), asked);

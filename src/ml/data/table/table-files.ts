@@ -15,7 +15,7 @@ import { isPartFile } from './partition-keys.ts';
 import type { TableOptions } from './reading.ts';
 import { rowsOf, type Row } from './rows.ts';
 import { isText, openTableFile, type TableFile, type TextFile } from './table-file.ts';
-import type { Encoding, TableText } from './text.ts';
+import type { TableText } from './text.ts';
 import { categoryReader, durationUnitOf, numberReader, type CellReader } from './typed-cells.ts';
 import type { TypedColumn } from './typed-table.ts';
 import { quoted, visibleText, type Decimal } from './values.ts';
@@ -25,7 +25,7 @@ export interface ReadTable {
   readonly files: readonly TableFile[];
   /** Layout, encoding and decimal mark are those of the first file. */
   readonly layout: Layout;
-  readonly encoding: Encoding;
+  readonly encoding: string;
   readonly decimal: Decimal;
   /** The columns that are learned, and the one that names clients. */
   readonly outputs: readonly number[];
@@ -211,11 +211,17 @@ function openFirstFile(file: DataFile, { label, text, predict, isDecoded }: Tabl
 /** Throws `DatasetRefused`. */
 export function readTable(name: string, given: readonly DataFile[], options: TableOptions, gunzip: Gunzip): ReadTable {
   const { isDecoded } = options;
-  const files = given.map((file) => ({ ...file, textColumns: options.text }));
+  const ofModel = options.modelColumns?.flatMap(([column, { texts }]) => [column, ...texts]) ?? [];
+  const files = given.map((file) => ({ ...file, textColumns: options.text, knownTexts: ofModel }));
   const first = openFirstFile(files[0]!, options, gunzip);
   const { layout } = first;
+  // A small file has too few words to tell its encoding, so it is read as the first file spells them.
+  const [beginning = ''] = isText(first) ? first.text.pieces() : [];
+  const knownTexts = [...ofModel, ...layout.columns, beginning];
+  const openLater = (source: DataFile): TableFile =>
+    openTableFile({ ...source, knownTexts }, layout.columns[layout.label], gunzip, isDecoded);
   const open = (source: DataFile, at: number): MatchedFile =>
-    matchFile(source, at === 0 ? first : openTableFile(source, layout.columns[layout.label], gunzip, isDecoded), first);
+    matchFile(source, at === 0 ? first : openLater(source), first);
   const matched = files.map(open);
 
   const uses = columnUsesOf(first.name, layout, options);

@@ -30,7 +30,7 @@ import { readPersonalRows, rowFormOf, type PersonalRows, type RowForm } from './
 /** A run has no site's key, so it does not check for which site a manifest is signed. */
 function readManifests({ name, bytes }: NamedFile): AnyConsent[] {
   const decoded = decodeText(bytes);
-  if (decoded.kind === 'refused') throw new DatasetRefused(name, decoded.message);
+  if (decoded.problem !== undefined) throw new DatasetRefused(name, decoded.problem.message);
   const text = decoded.text.trim();
   const documents = parseJson(text) ?? text.split(/[\r\n]\s*/u).map(parseJson);
   return [documents].flat().map((value, at) => {

@@ -310,7 +310,9 @@ export function readPersonalRows(
 ): PersonalRows {
   const { name } = file;
   const { source = scenarioSource } = form;
-  const text = openText(file, gunzip, true);
+  const featureTexts = form.features?.flatMap(({ column, texts }) => [column, ...texts]) ?? [];
+  const declaredTexts = [...form.outputs, ...form.classNames.flat(), ...featureTexts];
+  const text = openText({ ...file, declaredTexts, isPrivate: true }, gunzip);
   const layout = layoutOf(name, text.pieces, form.outputs[0]);
   const { subject, outputs, features } = columnsOf(name, layout, form, subjectColumn);
   const read = [...outputs, ...features];

@@ -84,6 +84,21 @@ it('reads the tables of pandas and of spreadsheets', async (context) => {
   for (const hasNode of [true, false]) expect(inPython(table, files, encodingEach(files), hasNode)).toEqual(atSites);
 });
 
+it('reads a few rows in the code page that has the categories, and refuses an odd byte', (context) => {
+  needs(context, 'numpy');
+  const shape = { columns: { smokes: ['да', 'нет'] }, classes: 2 };
+  const files = {
+    'cyrillic.csv': Buffer.from('x,smokes\n1,\xed\xe5\xf2\n2,\xe4\xe0\n', 'latin1'),
+    'odd.csv': Buffer.concat([Buffer.from('x,smokes\n1,да\n'), Buffer.from('2,\xe4\xe0\n', 'latin1')]),
+  };
+  for (const hasNode of [true, false]) {
+    expect(inPython(shape, files, encodingEach(files), hasNode)).toEqual([
+      [1, 0],
+      expect.stringContaining('odd.csv:3'),
+    ]);
+  }
+});
+
 it('refuses without Node the numbers that it could misread', (context) => {
   needs(context, 'numpy');
   const files = {

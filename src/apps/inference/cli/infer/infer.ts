@@ -1,10 +1,10 @@
 /**
  * `orrery infer MODEL TEXT`: the generated text goes to standard output as it comes, and the speed to standard error.
  */
-import { isUtf8 } from 'node:buffer';
 import { addAbortSignal, Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { counted, groupDigits, printableJson, printableLines } from '../../../../kernel/text/plain-words.ts';
+import { decodeText } from '../../../../kernel/text/text-encoding.ts';
 import { generate } from '../../../../ml/language/generation.ts';
 import type { Sampling } from '../../../../ml/transformer/sampling.ts';
 import type { Precision } from '../../../../ml/transformer/shape.ts';
@@ -121,8 +121,9 @@ async function readInput({ input, interrupted }: Terminal): Promise<string | und
     if (interrupted.aborted) return undefined;
     throw error;
   }
-  if (!isUtf8(Buffer.concat(chunks))) throw new CommandRefused('standard input is not UTF-8 text');
-  return new TextDecoder().decode(Buffer.concat(chunks)).replace(/\r?\n$/u, '');
+  const { text, problem } = decodeText(Buffer.concat(chunks));
+  if (problem !== undefined) throw new CommandRefused('standard input is not UTF-8 text');
+  return text.replace(/\r?\n$/u, '');
 }
 
 /** False if the reader has closed the output: `bytes` then asks for no further piece. */

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { printable, printableJson } from '../../../../kernel/text/plain-words.ts';
-import { decodeText } from '../../../../kernel/text/text-encoding.ts';
+import { requireText } from '../../../../kernel/text/text-encoding.ts';
 import { keepFileOutOfGit } from '../../../../platform/git-ignore.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
@@ -73,13 +73,12 @@ function parsed(where: string, json: string): unknown {
 
 /** At least one. Throws `CommandRefused` or `FolderRefused`. */
 export function readDocuments(file: string): Found[] {
-  const decoded = decodeText(readBytes(file, 32));
-  if (decoded.kind === 'refused') throw new CommandRefused(`${file} ${decoded.message}`);
-  const lines = decoded.text
+  const content = requireText(file, readBytes(file, 32), CommandRefused);
+  const lines = content
     .split(/\r\n?|\n/u)
     .map((text, index) => ({ where: `${file}:${index + 1}`, text: text.trim() }))
     .filter(({ text }) => text !== '');
-  const whole = lines.length === 0 ? [] : parsed(file, decoded.text);
+  const whole = lines.length === 0 ? [] : parsed(file, content);
   const hasLines = whole instanceof Error && lines.length > 1 && !(parsed(file, lines[0]!.text) instanceof Error);
   const found = hasLines
     ? lines.map(({ where, text }) => ({ where, value: parsed(where, text) }))

@@ -1,7 +1,7 @@
 /** The files of `orrery vm`. Their first bytes tell their kind; their names do not. */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { decodeText } from '../../../../kernel/text/text-encoding.ts';
+import { requireText } from '../../../../kernel/text/text-encoding.ts';
 import { isEmptyOrBeginsAs, readHead } from '../../../../platform/own-files.ts';
 import { replaceFile as replaceWholeFile } from '../../../../platform/whole-file.ts';
 import { assemble, type Place } from '../../../../protocols/market/vm/assembler.ts';
@@ -25,13 +25,6 @@ export function readBytes(file: string): Uint8Array {
     throw new CommandRefused(`${file} is larger than ${fileBytesMax} bytes: name a program or tensors`);
   }
   return bytes;
-}
-
-export function textOf(file: string, bytes: Uint8Array): string {
-  const decoded = decodeText(bytes);
-  if (decoded.kind === 'text') return decoded.text;
-  const { line, column } = decoded.at;
-  throw new CommandRefused(`${file}${line === undefined ? '' : `:${line}:${column}`}: ${decoded.message}`);
 }
 
 export interface Loaded {
@@ -65,7 +58,7 @@ export function loadProgram(file: string): Loaded {
       `${file} is a damaged checkpoint, or not of version ${bytecodeVersion}: run its program from the start`,
     );
   }
-  const assembly = assemble(textOf(file, bytes));
+  const assembly = assemble(requireText(file, bytes, CommandRefused));
   if ('code' in assembly) return { ...assembly, program: programOf(file, assembly.code) };
   throw new CommandRefused(
     assembly.problems.map(({ line, column, message }) => `${file}:${line}:${column}: ${message}`).join('\n'),

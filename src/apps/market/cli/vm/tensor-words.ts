@@ -1,10 +1,11 @@
 /** Tensors as people write them: an integer or nested lists of JSON, after an optional type such as `i8:`. */
 import { printable } from '../../../../kernel/text/plain-words.ts';
+import { requireText } from '../../../../kernel/text/text-encoding.ts';
 import { dimensionMax, elementsMax } from '../../../../protocols/market/vm/limits.ts';
 import { decodeTensors, isTensorFile } from '../../../../protocols/market/vm/tensor-bytes.ts';
 import { elementsOf, elementTypes, typeOf, type Tensor } from '../../../../protocols/market/vm/tensors.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
-import { readBytes, textOf } from './files.ts';
+import { readBytes } from './files.ts';
 
 const forms = 'write an integer, [1,2,3] or [[1,2],[3,4]], after an optional type such as "i8:"; @FILE reads a file';
 
@@ -59,7 +60,7 @@ export function inputsIn(word: string): Tensor[] {
   }
   const file = word.slice(1);
   const bytes = readBytes(file);
-  if (!isTensorFile(bytes)) return [tensorIn(textOf(file, bytes), file)];
+  if (!isTensorFile(bytes)) return [tensorIn(requireText(file, bytes, CommandRefused), file)];
   const tensors = decodeTensors(bytes);
   if (tensors === undefined) {
     throw new CommandRefused(`${file} is a damaged list of tensors, or of a later version: get an unchanged copy`);

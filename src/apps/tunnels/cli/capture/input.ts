@@ -1,6 +1,7 @@
 /** The files that `fingerprint` and `lint-transport` read. Their first bytes tell their kind; their names do not. */
 import { createReadStream } from 'node:fs';
 import { addAbortSignal, Readable } from 'node:stream';
+import { decodeText } from '../../../../kernel/text/text-encoding.ts';
 import { orRefuseAs } from '../../../../platform/system-words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
@@ -35,13 +36,6 @@ export async function withInput<Result>(
   }
 }
 
-/** Text if the file has a byte-order mark or begins without control characters, as no hello does. */
-function textOf(bytes: Buffer): string | undefined {
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return new TextDecoder('utf-16le').decode(bytes);
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) return new TextDecoder('utf-16be').decode(bytes);
-  return bytes.subarray(0, 64).some((byte) => byte < 9) ? undefined : new TextDecoder().decode(bytes);
-}
-
 /**
  * Hands over each ClientHello of a file, with its packet if the file is a capture, and returns what could not be read.
  */
@@ -64,8 +58,10 @@ export function readHellos(
       length += part.length;
       if (length > looseBytesMax) throw new Malformed('it is neither pcap nor pcapng, and too large for a hello');
     }
-    const text = textOf(Buffer.concat(parts));
-    const bytes = text === undefined ? Buffer.concat(parts) : bytesOfHex(text);
+    const saved = Buffer.concat(parts);
+    const { text } = decodeText(saved);
+    // The bytes of a hello have a control character among their first, and hexadecimal text has none.
+    const bytes = /^[^]{0,63}[\0-\b]/u.test(text) ? saved : bytesOfHex(text);
     if (bytes.length === 0) throw new Malformed('it is empty');
     for (const hello of looseHellos(bytes)) found(hello);
     return [];

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { parseEnv } from 'node:util';
+import { decodeText } from '../../../../kernel/text/text-encoding.ts';
 import { isSecretName } from '../../../../programs/wire/credentials.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { readManifest } from '../init-manifest.ts';
@@ -34,9 +35,7 @@ export function readText({ folder }: Pick<Project, 'folder'>, path: string): str
   if (isTooLarge({ folder }, path)) {
     throw new CommandRefused(`${path} has over ${codeBytesMax / 1e6} MB. Move it aside, and run this command again.`);
   }
-  const bytes = readFileSync(join(folder, path));
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf8';
-  return new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/gu, '\n');
+  return decodeText(readFileSync(join(folder, path))).text.replaceAll(/\r\n?/gu, '\n');
 }
 
 /** Links are not followed, and a folder that cannot be read, such as a database's volume, is passed over. */

@@ -7,7 +7,7 @@ import * as Schema from 'effect/Schema';
 import { toHex } from '../../../../../kernel/encoding/bytes.ts';
 import { alignRows } from '../../../../../kernel/text/aligned-lines.ts';
 import { counted } from '../../../../../kernel/text/plain-words.ts';
-import { decodeText } from '../../../../../kernel/text/text-encoding.ts';
+import { requireText } from '../../../../../kernel/text/text-encoding.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';
 import { Artifact, artifactSchemaId } from '../../../../../protocols/learning/private-training/artifact.ts';
 import { deliveryFaults, faultOfDelivery } from '../../../../../protocols/market/data-leases/delivery.ts';
@@ -77,9 +77,7 @@ function termsIn(file: string): LeaseTraining {
 
 /** A copy may have other line ends or another encoding. */
 function hashesOf(file: string): string[] {
-  const decoded = decodeText(readBytes(file, manifestsMebibytesMax));
-  if (decoded.kind === 'refused') throw new CommandRefused(`${file} ${decoded.message}`);
-  return decoded.text.match(/\S+/gu) ?? [];
+  return requireText(file, readBytes(file, manifestsMebibytesMax), CommandRefused).match(/\S+/gu) ?? [];
 }
 
 /** Returns the hash that the consent had before any revocation. One after the training does not undo that. */

@@ -2,7 +2,7 @@
 import { SectionRefused } from '../../../../../authoring/protocols/define.ts';
 import { encode } from '../../../../../kernel/codec.ts';
 import { limits } from '../../../../../kernel/limits.ts';
-import { decodeText } from '../../../../../kernel/text/text-encoding.ts';
+import { requireText } from '../../../../../kernel/text/text-encoding.ts';
 import { fewOf } from '../../../../../ml/data/own-samples.ts';
 import { adviseOnLargeDelta } from '../../../../../protocols/learning/private-training/delta-advice.ts';
 import type { RowForm } from '../../../../../protocols/learning/private-training/personal-rows.ts';
@@ -42,9 +42,7 @@ type Table = { readonly shape: string; readonly rows: ReadonlyMap<string, Uint8A
 const personBytesMax = 1_280;
 
 function readShape(file: string): { readonly shape: string; readonly form: RowForm } {
-  const text = decodeText(readBytes(file, 1));
-  if (text.kind === 'refused') throw new CommandRefused(`${file} ${text.message}`);
-  const parsed = parseSource(text.text, file);
+  const parsed = parseSource(requireText(file, readBytes(file, 1), CommandRefused), file);
   if (parsed.kind === 'broken') throw new CommandRefused(problemText(parsed.problem));
   const placed = (path: KeyPath, message: string): string => problemText({ ...placeOf(parsed.root, path), message });
   const decoded = decodeStrictly(ProductShape, plainValue(parsed.root));

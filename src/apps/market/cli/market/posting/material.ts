@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { SectionRefused } from '../../../../../authoring/protocols/define.ts';
 import { consentDateFileName } from '../../../../../kernel/consent-date.ts';
 import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
+import { requireText } from '../../../../../kernel/text/text-encoding.ts';
 import { featuresPerSample } from '../../../../../ml/data/dataset.ts';
 import { findDataset } from '../../../../../ml/data/datasets.ts';
 import { fewOf } from '../../../../../ml/data/own-samples.ts';
@@ -26,7 +27,7 @@ import type { DeclarationFlags } from '../../../../learning/cli/consent-flags.ts
 import { dataWordsOf } from '../../../../learning/cli/data/data-words.ts';
 import type { DataShowFlags } from '../../../../learning/cli/data/flags.ts';
 import { now } from '../../../../learning/cli/privacy/document-files.ts';
-import { loadProgram, readBytes, textOf } from '../../vm/files.ts';
+import { loadProgram, readBytes } from '../../vm/files.ts';
 import { inputsIn, tensorIn } from '../../vm/tensor-words.ts';
 
 export type MaterialFlags = Partial<
@@ -143,7 +144,7 @@ function encodeWithinStackLimit(tensors: readonly Tensor[], place: string): Uint
 function batchesIn(file: string): Uint8Array[] {
   const bytes = readBytes(file);
   if (isTensorFile(bytes)) return [encodeWithinStackLimit(inputsIn(`@${file}`), file)];
-  const batches = textOf(file, bytes)
+  const batches = requireText(file, bytes, CommandRefused)
     .split(/\r\n?|\n/u)
     .flatMap((line, index) => {
       const place = `${file}:${index + 1}`;
