@@ -2,7 +2,8 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { addChainedOperations } from './chained-operations.ts';
 import { mendEngine } from './gradients/engine.ts';
-import { completeKernels } from './kernels.ts';
+import { completeKernels } from './kernels/complete-kernels.ts';
+import { guardHeap } from './kernels/heap.ts';
 
 let started: Promise<void> | undefined;
 
@@ -16,6 +17,24 @@ async function start(): Promise<void> {
   await import('@tensorflow/tfjs-layers');
   addChainedOperations();
   mendEngine();
+  allowSingleSamples();
+}
+
+interface BatchNormalization {
+  readonly axis: number;
+  call(this: BatchNormalization, inputs: tf.Tensor | tf.Tensor[], options: object): unknown;
+}
+
+/** One value a channel has no variance, so it is normalised as in evaluation, as the built-in layers do. */
+function allowSingleSamples(): void {
+  const [layerClass] = tf.serialization.SerializationMap.getMap().classNameMap['BatchNormalization']!;
+  const prototype = layerClass.prototype as BatchNormalization;
+  const { call } = prototype;
+  prototype.call = function (inputs, options) {
+    const [input] = [inputs].flat() as [tf.Tensor];
+    const isSingle = input.size === input.shape.at(this.axis);
+    return call.call(this, inputs, isSingle ? { ...options, training: false } : options);
+  };
 }
 
 async function startNative(): Promise<void> {
@@ -31,6 +50,13 @@ async function startWebAssembly(): Promise<void> {
   await import('@tensorflow/tfjs-backend-wasm');
   tf.env().set('WASM_HAS_MULTITHREAD_SUPPORT', false);
   if (!(await tf.setBackend('wasm'))) throw new Error('the WebAssembly back end of TensorFlow.js did not start');
-  // At its first use, a back end in JavaScript would print an advertisement for tfjs-node.
-  completeKernels(() => Object.assign(new MathBackendCPU() as tf.KernelBackend, { firstUse: false }));
+  guardHeap(tf.backend() as never);
+  completeKernels(() => {
+    const backend = new MathBackendCPU();
+    // The back end would print an advertisement at its first use, and leave some of its results with the engine.
+    return Object.assign(backend as tf.KernelBackend, {
+      firstUse: false,
+      makeOutput: (values: never, shape: number[], dtype: tf.DataType) => backend.makeTensorInfo(shape, dtype, values),
+    });
+  });
 }

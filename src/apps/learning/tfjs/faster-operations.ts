@@ -4,7 +4,7 @@
  */
 import * as tf from '@tensorflow/tfjs-core';
 import { isRecording, withReplacements } from './gradients/engine.ts';
-import { countTo, type Replacement, type Replacements } from './gradients/kernel-call.ts';
+import { countTo, termsMax, type Replacement, type Replacements } from './gradients/kernel-call.ts';
 import { rearranging } from './gradients/mended-operations.ts';
 
 const transposeMatrices = (x: tf.Tensor): tf.Tensor =>
@@ -50,6 +50,8 @@ const inputGradient: Replacement<'dy' | 'filter', tf.Conv2DBackpropInputAttrs> =
     1,
     pad,
   );
+  // The convolution also passes over the padding, which for so large a filter is most of the work.
+  if (filterHeight * filterWidth > termsMax) return undefined;
   const rows: [number, number] = [filterHeight - 1 - padInfo.top, filterHeight - 1 - padInfo.bottom];
   const columns: [number, number] = [filterWidth - 1 - padInfo.left, filterWidth - 1 - padInfo.right];
   if (Math.min(...rows, ...columns) < 0 || !tf.util.arraysEqual(outShape, dy.shape)) return undefined;

@@ -1,6 +1,6 @@
 /** Convolutions and pooling, in terms of the operations whose results and gradients are right. */
 import * as tf from '@tensorflow/tfjs-core';
-import { countTo, withGradientOf, type Replacement, type Replacements } from './kernel-call.ts';
+import { canFuse, countTo, finishFused, withGradientOf, type Replacement, type Replacements } from './kernel-call.ts';
 
 type Convolution = Replacement<'x' | 'filter', tf.Conv2DAttrs>;
 
@@ -14,8 +14,18 @@ const convolutions = { conv2d: tf.conv2d, conv3d: tf.conv3d, depthwiseConv2d: tf
  */
 function refuseWrongShape(operation: string, info: tf.backend_util.Conv2DInfo): undefined {
   const { top, bottom, left, right } = info.padInfo;
+  const steps = [info.filterHeight, info.filterWidth, info.strideHeight, info.strideWidth];
+  if (Math.min(top, bottom, left, right) < 0 || !steps.every((step) => Number.isInteger(step) && step > 0)) {
+    throw new RangeError(`${operation} needs a window and strides of at least 1, and a padding of at least 0`);
+  }
   const height = Math.floor((info.inHeight + top + bottom - info.effectiveFilterHeight) / info.strideHeight) + 1;
   const width = Math.floor((info.inWidth + left + right - info.effectiveFilterWidth) / info.strideWidth) + 1;
+  if (height < 1 || width < 1) {
+    throw new RangeError(
+      `the window of ${operation} is larger than its input of ${info.inHeight} × ${info.inWidth}: ` +
+        "use a smaller window, or the padding 'same'",
+    );
+  }
   if (height === info.outHeight && width === info.outWidth) return undefined;
   throw new Error(
     `TensorFlow.js computes ${operation} wrongly with this padding or dimRoundingMode: ` +
@@ -40,11 +50,17 @@ const checkConvolution =
     return tf.transpose(result, [0, 3, 1, 2]);
   };
 
-/** A fused kernel also adds a bias, so it is only checked. It refuses the layout NCHW itself. */
+/** A fused kernel refuses the layout NCHW itself. */
 const checkFusedConvolution =
-  (operation: 'conv2d' | 'depthwiseConv2d'): Convolution =>
-  (call) =>
-    call.attrs.dataFormat === 'NCHW' ? undefined : checkConvolution(operation)(call);
+  (operation: 'conv2d' | 'depthwiseConv2d'): Replacement<'x' | 'filter', tf.FusedConv2DAttrs> =>
+  (call) => {
+    const { x, filter } = call.inputs as Record<'x' | 'filter', tf.Tensor4D>;
+    const { strides, pad, dataFormat, dilations, dimRoundingMode } = call.attrs;
+    if (dataFormat === 'NCHW') return undefined;
+    const channels = filter.shape[3] * (operation === 'conv2d' ? 1 : filter.shape[2]);
+    if (canFuse(call, { terms: filter.size / channels, channels })) return checkConvolution(operation)(call);
+    return finishFused(convolutions[operation](x, filter, strides, pad, 'NHWC', dilations, dimRoundingMode), call);
+  };
 
 const checkPooling =
   (operation: string): Replacement<'x', tf.MaxPoolAttrs> =>
@@ -72,7 +88,7 @@ function dilate<Filter extends tf.Tensor>(filter: Filter, dilations: number | re
     const spread = tf.stack([dilated, ...countTo(rate - 1).map(() => zeros)], axis + 1);
     const side = (dilated.shape[axis]! - 1) * rate + 1;
     const shape: number[] = dilated.shape;
-    return tf.slice(tf.reshape(spread, shape.with(axis, -1)), 0, shape.with(axis, side)) as Filter;
+    return tf.slice(tf.reshape(spread, shape.with(axis, shape[axis]! * rate)), 0, shape.with(axis, side)) as Filter;
   }, filter);
 }
 
@@ -93,20 +109,26 @@ const unfuse =
     return withGradientOf(bias === undefined ? sums : tf.add(sums, bias), value);
   };
 
-/** The gradient by a filter is a convolution of the input with the output's gradient, over the batch. */
-export function computeFilterGradient(
-  { x, dy }: Readonly<Record<'x' | 'dy', tf.Tensor>>,
-  { filterShape, strides, pad, dimRoundingMode }: tf.Conv2DBackpropFilterAttrs,
-): tf.Tensor {
-  const { padInfo } = computeConv2DInfo((x as tf.Tensor4D).shape, filterShape, strides, 1, pad, dimRoundingMode);
+/** Adds the zeros that a convolution assumes around its images. */
+export function padImages(x: tf.Tensor4D, { padInfo }: tf.backend_util.Conv2DInfo): tf.Tensor4D {
   const { top, bottom, left, right } = padInfo;
-  const padded = tf.pad(x, [
+  if (top + bottom + left + right === 0) return x;
+  return tf.pad(x, [
     [0, 0],
     [top, bottom],
     [left, right],
     [0, 0],
   ]);
-  const images = tf.transpose(padded as tf.Tensor4D, [3, 1, 2, 0]);
+}
+
+/** The gradient by a filter is a convolution of the input with the output's gradient, over the batch. */
+export function computeFilterGradient(
+  { x, dy }: Readonly<Record<'x' | 'dy', tf.Tensor>>,
+  { filterShape, strides, pad, dimRoundingMode }: tf.Conv2DBackpropFilterAttrs,
+): tf.Tensor {
+  if (x.size === 0 || dy.size === 0) return tf.zeros(filterShape);
+  const info = computeConv2DInfo((x as tf.Tensor4D).shape, filterShape, strides, 1, pad, dimRoundingMode);
+  const images = tf.transpose(padImages(x as tf.Tensor4D, info), [3, 1, 2, 0]);
   const sums = tf.conv2d(images, tf.transpose(dy as tf.Tensor4D, [1, 2, 0, 3]), 1, 'valid', 'NHWC', strides);
   return tf.slice(tf.transpose(sums, [1, 2, 0, 3]), [0, 0, 0, 0], filterShape);
 }

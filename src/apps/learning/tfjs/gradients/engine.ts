@@ -5,7 +5,7 @@
  */
 import * as tf from '@tensorflow/tfjs-core';
 import { computeCrossEntropy } from './cross-entropy.ts';
-import type { KernelCall, Replacements } from './kernel-call.ts';
+import { mapInputs, type KernelCall, type Replacements } from './kernel-call.ts';
 import { mendedGradients, mendedResults } from './mended-operations.ts';
 import { explainMissingGradient, savedIntermediateRefusal } from './refusals.ts';
 
@@ -16,7 +16,7 @@ interface TapeNode {
   inputs: Inputs;
   readonly outputs: tf.Tensor[];
   readonly saved: tf.Tensor[];
-  gradient?: () => never;
+  gradient?: () => Record<string, () => tf.Tensor>;
 }
 
 /** What is used of the engine, whose declaration makes most of it private. */
@@ -92,11 +92,14 @@ function fetchData(inputs: Inputs): void {
   }
 }
 
+const areEmpty = (tensors: readonly (tf.Tensor | undefined)[]): boolean => tensors.every((tensor) => !tensor?.size);
+
 function replaceKernels(): void {
   const runKernel = engine.runKernel.bind(engine);
   engine.runKernel = (name, inputs, attrs) => {
     fetchData(inputs);
-    const replacements = [mendedResults[name], isRecording() ? mendedGradients[name] : undefined, temporary[name]];
+    const mendedGradient = isRecording() && !areEmpty(Object.values(inputs)) ? mendedGradients[name] : undefined;
+    const replacements = [mendedResults[name], mendedGradient, temporary[name]];
     for (const replace of replacements) {
       if (replace === undefined) continue;
       const run = (otherInputs = {}, otherAttrs = {}) =>
@@ -141,6 +144,10 @@ function correctTape(): void {
     // Comparisons, indices and casts to integers are constant between their steps.
     if (node.outputs.every(isDiscrete)) node.inputs = {};
     else for (const copy of copies) refuseIfIntermediate(copy, node);
+    // Nothing flows to or from tensors without elements, and many of the library's gradients fail on them.
+    if (areEmpty(node.outputs) || areEmpty(Object.values(node.inputs))) {
+      node.gradient = () => mapInputs(node.inputs, (input) => () => tf.zeros(input.shape));
+    }
     node.gradient ??= refuse(explainMissingGradient(kernelName));
   };
 }

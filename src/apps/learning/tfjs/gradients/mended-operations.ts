@@ -8,8 +8,11 @@ import { convolutionGradients, convolutionResults } from './convolutions.ts';
 import { einsum } from './einsum.ts';
 import {
   broadcast,
+  canFuse,
+  finishFused,
   countTo,
   rearrange,
+  termsMax,
   withGradient,
   withGradientOf,
   type Replacement,
@@ -18,7 +21,7 @@ import {
 import { poolingGradients } from './pooling.ts';
 
 const { arraysEqual, parseAxisParam, sizeFromShape } = tf.util;
-const { applyActivation, assertAndGetBroadcastShape, expandShapeToKeepDim } = tf.backend_util;
+const { assertAndGetBroadcastShape, expandShapeToKeepDim } = tf.backend_util;
 
 type Product = Replacement<'a' | 'b', tf.BatchMatMulAttrs>;
 
@@ -29,8 +32,13 @@ const isSingleMatrix = (x: tf.Tensor): boolean => sizeFromShape(batchShapeOf(x))
 const broadcastFactors: Product = ({ inputs: { a, b }, attrs: { transposeA, transposeB } }) => {
   if (arraysEqual(batchShapeOf(a), batchShapeOf(b))) return undefined;
   if (b.rank === 2 && !transposeA) {
-    const product = tf.matMul(tf.reshape(a, [-1, a.shape.at(-1)!]), b, false, transposeB);
-    return tf.reshape(product, [...a.shape.slice(0, -1), -1]);
+    const product = tf.matMul(
+      tf.reshape(a, [sizeFromShape(a.shape.slice(0, -1)), a.shape.at(-1)!]),
+      b,
+      false,
+      transposeB,
+    );
+    return tf.reshape(product, [...a.shape.slice(0, -1), product.shape[1]!]);
   }
   const batchShape = assertAndGetBroadcastShape(batchShapeOf(a), batchShapeOf(b));
   const widen = (x: tf.Tensor): tf.Tensor => broadcast(x, [...batchShape, ...x.shape.slice(-2)]);
@@ -44,26 +52,26 @@ const matMul: Product = (call) =>
 type FusedProduct = Replacement<'a' | 'b' | 'bias' | 'preluActivationWeights', tf._FusedMatMulAttrs>;
 
 function composeFusedProduct({ inputs, attrs }: Parameters<FusedProduct>[0]): tf.Tensor {
-  const { a, b, bias, preluActivationWeights } = inputs;
-  const product = tf.matMul(a, b, attrs.transposeA, attrs.transposeB);
-  const sums = bias === undefined ? product : tf.add(product, bias);
-  return applyActivation(sums, attrs.activation, preluActivationWeights, attrs.leakyreluAlpha);
+  return finishFused(tf.matMul(inputs.a, inputs.b, attrs.transposeA, attrs.transposeB), { inputs, attrs });
 }
 
 /** The kernel adds the bias rightly only to a single product of matrices that are not transposed. */
 const fusedMatMul: FusedProduct = (call) => {
   const { inputs, attrs } = call;
   const isPlain = isSingleMatrix(inputs.a) && isSingleMatrix(inputs.b) && !attrs.transposeA && !attrs.transposeB;
-  return isPlain ? undefined : composeFusedProduct(call);
+  const [terms, channels] = inputs.b.shape.slice(-2) as [number, number];
+  return isPlain && canFuse(call, { terms, channels }) ? undefined : composeFusedProduct(call);
 };
 
 const unfuseMatMul: FusedProduct = (call) => withGradientOf(composeFusedProduct(call), call.run());
 
-/** The kernels corrupt their memory if the axis is negative. */
+/** The kernels do not check the axis, and corrupt their memory if it is negative. */
 const countAxisFromFirst =
   (operation: typeof tf.cumsum): Replacement<'x', tf.CumsumAttrs> =>
-  ({ inputs: { x }, attrs: { axis, exclusive, reverse } }) =>
-    axis < 0 ? operation(x, parseAxisParam(axis, x.shape)[0], exclusive, reverse) : undefined;
+  ({ inputs: { x }, attrs: { axis, exclusive, reverse } }) => {
+    const [counted] = parseAxisParam(axis, x.shape);
+    return counted === axis ? undefined : operation(x, counted, exclusive, reverse);
+  };
 
 /** The library's gradient is transposed unless the axis is the last. */
 const cumsum: Replacement<'x', tf.CumsumAttrs> = ({ inputs: { x }, attrs: { axis, exclusive, reverse }, run }) =>
@@ -83,20 +91,59 @@ const batchNorm: Replacement<keyof tf.FusedBatchNormInputs, tf.FusedBatchNormAtt
   return tf.add(tf.mul(normalised, scale ?? 1), offset ?? 0);
 };
 
-/** The kernel reads the bits of the second operand as if it had the type of the first. */
-const select: Replacement<'condition' | 't' | 'e'> = ({ inputs: { condition, t, e } }) =>
-  t.dtype === e.dtype ? undefined : tf.where(condition, ...tf.tensor_util.makeTypesMatch(t, e));
+const select: Replacement<'condition' | 't' | 'e'> = ({ inputs: { condition, t, e } }) => {
+  // The library does not broadcast an axis of 1 to one of 0. A product does, and has the same lack of elements.
+  if ([condition, t, e].some(({ size }) => size === 0)) return tf.mul(condition, tf.mul(t, e));
+  // The kernel reads the bits of the second operand as if it had the type of the first.
+  return t.dtype === e.dtype ? undefined : tf.where(condition, ...tf.tensor_util.makeTypesMatch(t, e));
+};
+
+/** The kernel gives the result the type of the first tensor. */
+const concat: Replacement<string, tf.ConcatAttrs> = ({ inputs, attrs: { axis } }) => {
+  const parts = Object.values(inputs);
+  if (parts.every(({ dtype }) => dtype === parts[0]!.dtype)) return undefined;
+  const type = parts.map(({ dtype }) => dtype).reduce((one, other) => tf.upcastType(one, other));
+  const converted = parts.map((part) => tf.cast(part, type));
+  return tf.concat(converted, axis);
+};
+
+const hasFraction = (...numbers: number[]): boolean => numbers.some((number) => number !== Math.trunc(number));
+
+/** The type is int32 unless the caller names another, so smoothed labels would become 0. */
+const oneHot: Replacement<'indices', tf.OneHotAttrs> = ({ attrs: { dtype, onValue, offValue }, run }) =>
+  dtype === 'int32' && hasFraction(onValue, offValue) ? run({}, { dtype: 'float32' }) : undefined;
+
+const clipByValue: Replacement<'x', tf.ClipByValueAttrs> = ({ inputs: { x }, attrs: { clipValueMin, clipValueMax } }) =>
+  x.dtype !== 'float32' && hasFraction(clipValueMin, clipValueMax)
+    ? tf.clipByValue(tf.cast(x, 'float32'), clipValueMin, clipValueMax)
+    : undefined;
+
+/** The kernels mix up the axes if one is added, and the library has no gradient. */
+const stridedSlice: Replacement<'x', tf.StridedSliceAttrs> = ({ inputs: { x }, attrs }) => {
+  const masks = [attrs.beginMask, attrs.endMask, attrs.ellipsisMask, attrs.newAxisMask, attrs.shrinkAxisMask] as const;
+  const info = tf.slice_util.sliceInfo(x.shape, attrs.begin, attrs.end, attrs.strides, ...masks);
+  const sliced = x.shape.reduce((taken, side, axis) => {
+    const [begin, end, stride] = [info.begin[axis]!, info.end[axis]!, info.strides[axis]!];
+    const places = countTo(Math.ceil((end - begin) / stride)).map((step) => begin + step * stride);
+    return stride === 1 && places.length === side ? taken : tf.gather(taken, tf.tensor1d(places, 'int32'), axis);
+  }, x);
+  return tf.reshape(sliced, info.finalShape);
+};
 
 /** All replacements that apply whether or not a gradient is taken. */
 export const mendedResults: Replacements = {
   ...convolutionResults,
   _FusedMatMul: fusedMatMul,
   BatchMatMul: matMul,
+  ClipByValue: clipByValue,
+  Concat: concat,
   Cumprod: countAxisFromFirst(tf.cumprod),
   Cumsum: countAxisFromFirst(tf.cumsum),
   Einsum: einsum,
   FusedBatchNorm: batchNorm,
+  OneHot: oneHot,
   Select: select,
+  StridedSlice: stridedSlice,
 };
 
 const broadcastOperands =
@@ -130,7 +177,14 @@ export const rearranging =
 const gather: Replacement<string, tf.GatherV2Attrs> = (call) =>
   call.attrs.axis! < 0 || call.attrs.batchDims! > 0 ? rearranging('x')(call) : undefined;
 
-const tile: Replacement = (call) => (call.inputs['x']!.rank > 4 ? rearranging('x')(call) : undefined);
+/** The library's gradient adds up the copies one by one, and only up to rank 4. */
+const tile: Replacement<string, tf.TileAttrs> = (call) =>
+  call.inputs['x']!.rank > 4 || sizeFromShape(call.attrs.reps) > termsMax ? rearranging('x')(call) : undefined;
+
+const prelu: Replacement<'x' | 'alpha'> = ({ inputs: { x, alpha } }) => {
+  const shape = assertAndGetBroadcastShape(x.shape, alpha.shape);
+  return arraysEqual(x.shape, shape) ? undefined : tf.prelu(broadcast(x, shape), alpha);
+};
 
 const topK: Replacement<'x'> = ({ inputs: { x }, run }) => {
   const [, indices] = run<[tf.Tensor, tf.Tensor]>();
@@ -145,9 +199,9 @@ const scatterNd: Replacement<'indices' | 'updates'> = ({ inputs: { indices, upda
 const diag: Replacement<'x'> = ({ inputs: { x } }) =>
   tf.reshape(tf.mul(tf.eye(x.size, x.size, undefined, x.dtype), tf.reshape(x, [-1])), [...x.shape, ...x.shape]);
 
-/** The library's gradients of resizing ignore `halfPixelCenters`. */
+/** The library's gradients of resizing ignore `halfPixelCenters`. This one also loses an axis of 1 with `alignCorners`. */
 const resizeNearestNeighbor: Replacement<string, tf.ResizeNearestNeighborAttrs> = (call) =>
-  call.attrs.halfPixelCenters ? rearranging('images')(call) : undefined;
+  call.attrs.halfPixelCenters || call.attrs.alignCorners ? rearranging('images')(call) : undefined;
 
 /** Bilinear resizing multiplies each axis by a matrix, which is the resized identity matrix. */
 const resizeBilinear: Replacement<'images', tf.ResizeBilinearAttrs> = ({ inputs: { images }, attrs, run }) => {
@@ -200,6 +254,7 @@ export const mendedGradients: Replacements = {
   Min: shareAmongTies,
   Minimum: broadcastOperands(tf.minimum),
   MirrorPad: rearranging('x'),
+  Prelu: prelu,
   Prod: prod,
   ResizeBilinear: resizeBilinear,
   ResizeBilinearGrad: resizeGrad('resizeBilinear'),
@@ -208,7 +263,6 @@ export const mendedGradients: Replacements = {
   ScatterNd: scatterNd,
   SplitV: split,
   SquaredDifference: broadcastOperands(tf.squaredDifference),
-  StridedSlice: rearranging('x'),
   Tile: tile,
   TopK: topK,
   Unpack: unstack,

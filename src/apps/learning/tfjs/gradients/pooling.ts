@@ -1,6 +1,6 @@
 /** The gradients of pooling, which the WebAssembly back end gets wrong, and their second order. */
 import * as tf from '@tensorflow/tfjs-core';
-import { countTo, takeAt, withGradient, type Replacement, type Replacements } from './kernel-call.ts';
+import { countTo, takeAt, withGradient, type Replacement, type Replacements, type Substitute } from './kernel-call.ts';
 
 const { computePool2DInfo, computePool3DInfo } = tf.backend_util;
 
@@ -74,26 +74,33 @@ function findMaxima(dy: tf.Tensor, input: tf.Tensor, attrs: tf.AvgPool3DGradAttr
 }
 
 /** The library's kernels lose the maximum of a window that has no positive value. */
-export const computeMaxPoolGradient: tf.KernelFunc = ({ inputs, attrs }) => {
-  const { dy, input } = inputs as Record<'dy' | 'input', tf.Tensor>;
-  const positions = findMaxima(dy, input, attrs as never);
+export const computeMaxPoolGradient: Substitute<'dy' | 'input', tf.MaxPool3DGradAttrs> = ({ dy, input }, attrs) => {
+  const positions = findMaxima(dy, input, attrs);
   const parts = dy.dataSync();
   const sums = new Float32Array(input.size);
   for (let place = 0; place < positions.length; place += 1) sums[positions[place]!]! += parts[place]!;
   return tf.tensor(sums, input.shape);
 };
 
-/**
- * An average leaves the padding out, but the kernel of its gradient divides by the size of the whole window. This
- * scales the gradient of each window to make up for that.
- */
-export function scaleForPadding(dy: tf.Tensor, input: tf.Tensor, attrs: tf.AvgPool3DGradAttrs): tf.Tensor {
-  return describeWindows(input, attrs).reduce((scaled, windowAxis, axis) => {
-    const factors = listCovered(windowAxis, dy.shape[axis + 1]!).map((covered) => windowAxis.size / covered.length);
-    const shape = dy.shape.map((windows, other) => (other === axis + 1 ? windows : 1));
-    return factors.every((factor) => factor === 1) ? scaled : tf.mul(scaled, tf.tensor(factors, shape));
-  }, dy);
-}
+/** An average leaves the padding out, but the library's kernels divide by the size of the whole window. */
+export const computeAvgPoolGradient: Substitute<'dy' | 'input', tf.AvgPool3DGradAttrs> = ({ dy, input }, attrs) => {
+  const windows = listPixels(dy, input, attrs);
+  const parts = dy.dataSync();
+  const channels = input.shape.at(-1)!;
+  const sampleSize = input.size / input.shape[0]!;
+  const sums = new Float64Array(input.size);
+  let place = 0;
+  for (let sampleStart = 0; sampleStart < input.size; sampleStart += sampleSize) {
+    for (const pixels of windows) {
+      for (let start = sampleStart; start < sampleStart + channels; start += 1) {
+        const share = parts[place]! / pixels.length;
+        for (const pixel of pixels) sums[start + pixel * channels]! += share;
+        place += 1;
+      }
+    }
+  }
+  return tf.tensor(new Float32Array(sums), input.shape);
+};
 
 const maxPoolGrad: Replacement<'dy' | 'input', tf.MaxPool3DGradAttrs> = ({ inputs: { dy, input }, attrs, run }) => {
   const positions = findMaxima(dy, input, attrs);
