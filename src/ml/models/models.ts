@@ -25,10 +25,13 @@ import { layersOf, sizeOf, tensorsOfLayers } from './layers.ts';
 const size = (max: number) => Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: max }));
 const imageSide = Schema.Int.check(Schema.isBetween({ minimum: imageSideMin, maximum: imageSideMax }));
 
+/** The most weights that Orrery draws. They and their velocities must fit into the 2 GiB of the kernels. */
+export const drawnWeightsMax = 200_000_000;
+
 /** One hidden layer of rectified linear units. */
 export const MlpModel = Schema.Struct({
   name: Schema.Literal('mlp'),
-  inputs: size(1_000_000),
+  inputs: size(limits.weightsMax),
   hidden: size(10_000),
   classes: size(classesMax),
 });
@@ -36,7 +39,7 @@ export const MlpModel = Schema.Struct({
 /** Softmax regression: no hidden layer, so its decision boundaries are hyperplanes. */
 export const SoftmaxModel = Schema.Struct({
   name: Schema.Literal('softmax'),
-  inputs: size(1_000_000),
+  inputs: size(limits.weightsMax),
   classes: size(classesMax),
 });
 

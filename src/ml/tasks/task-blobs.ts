@@ -39,7 +39,7 @@ export function readDataset(
 ): Dataset {
   if (model.name === 'statistics') throw new TaskRefused(`${what}: statistics take no data set`);
   if (ref === null) throw new TaskRefused(`${what}: model ${model.name} needs data, and there is none`);
-  const dataset = decodeDataset(context.read(ref), what);
+  const dataset = decodeDataset(context.read(ref), what, ref.blob);
   const features = featuresPerSample(dataset);
   if (features !== inputsOf(model) || dataset.classes !== model.classes) {
     const found = `${features} inputs and ${dataset.classes} classes`;

@@ -4,13 +4,12 @@
  * Networks are computed by the WebAssembly kernels of ml/training; the quadratic model
  * needs plain arithmetic only. What happens to updates afterwards is merging-tasks.ts.
  */
-import { limits } from '../../kernel/limits.ts';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { samplesInBytes } from '../data/dataset.ts';
 import { bytesOfFloats } from '../floats.ts';
 import { firstWeights } from '../models/first-weights.ts';
-import { forwardOperations, inputsOf, parameterCount, type Model } from '../models/models.ts';
+import { drawnWeightsMax, forwardOperations, inputsOf, parameterCount, type Model } from '../models/models.ts';
 import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
 import { sumAtSite } from '../statistics/site-sums.ts';
 import { scoreHeldOut } from '../training/held-out-scores.ts';
@@ -46,9 +45,8 @@ export const firstWeightsTask = defineLearningTask({
       return { weights: start };
     }
     const parameters = parameterCount(model);
-    if (4 * parameters > limits.blobBytesMax) {
-      throw new TaskRefused(`${parameters} parameters are larger than a blob of ${limits.blobBytesMax} bytes`);
-    }
+    if (parameters > drawnWeightsMax)
+      throw new TaskRefused(`${parameters} parameters are more than ${drawnWeightsMax}`);
     return { weights: context.write(bytesOfFloats(firstWeights(model, seed))) };
   },
 });

@@ -44,6 +44,9 @@ const stepsOfEpoch = 10;
 const batchMin = 4;
 const batchMax = 256;
 const stagesMax = 30;
+/** A large site needs fewer passes. The stages of a training together take about this many rows at most. */
+const stagedRowsMax = 3_000_000;
+const countStagesMax = (rows: number): number => Math.min(stagesMax, Math.ceil(stagedRowsMax / rows));
 
 /** Early stopping: a trial ends after this many stages without a lower validation loss. */
 const patience = 4;
@@ -53,7 +56,7 @@ const validationFolds = 5;
 const fallingRates = [0.3, 0.1];
 
 /** About how many passes over its rows a site makes in all. */
-export const usualPasses: number = epochsOfStage * stagesMax;
+export const countUsualPasses = (rows: number): number => epochsOfStage * countStagesMax(rows);
 
 /**
  * Splits rows into at most `folds` folds. Neighbouring rows mostly share a fold, since they often belong to one person.
@@ -112,10 +115,11 @@ function runTrial(
   validation: Dataset,
   settings: StepSettings,
 ): Trial | TaskRefused {
+  const lastStage = countStagesMax(fitted.labels.length + validation.labels.length);
   let weights = training.firstWeights;
   let best: Trial | undefined;
   try {
-    for (let stage = 1; stage <= Math.min(stagesMax, (best?.stages ?? 0) + patience); stage += 1) {
+    for (let stage = 1; stage <= Math.min(lastStage, (best?.stages ?? 0) + patience); stage += 1) {
       weights = trainStage(training, weights, fitted, settings, stage);
       const { loss } = evaluateLocally(training.model, weights, validation, training.seed);
       if (loss < (best?.loss ?? Infinity)) best = { settings, stages: stage, loss };
@@ -145,7 +149,7 @@ export function trainAlone(training: AloneTraining, rows: Dataset): AloneModel {
   // A linear model has one optimum, which its decay keeps from overfitting, so it needs no trial.
   const isLinear = training.model.name === 'softmax';
   const { settings, stages } = isLinear
-    ? { settings: candidates[0]!, stages: stagesMax }
+    ? { settings: candidates[0]!, stages: countStagesMax(rows.labels.length) }
     : findBestTrial(training, rows, candidates);
 
   let weights = training.firstWeights;

@@ -17,6 +17,7 @@ import { checkpointFile } from '../../authoring/protocols/results/checkpoints.ts
 import type { ValueMap } from '../../kernel/codec.ts';
 import { consentDateFileName, ConsentDateMissing } from '../../kernel/consent-date.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
+import { limits } from '../../kernel/limits.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { decodeRecording, recordingName } from '../../simulator/playback/recording.ts';
 import type { KeyPath, Problem } from '../problems.ts';
@@ -267,18 +268,17 @@ async function readUnder(folder: string, name: string): Promise<FoundFile | stri
   return source.kind === 'folder' ? source.pack(folder) : undefined;
 }
 
-/** Larger files are refused before they fill the memory. */
-const fileBytesMax = 1024 * 1024 * 1024;
+const chunkBytes = 1024 * 1024 * 1024;
 
 /** A checkpoint holds up to three models, and the state of a strategy. */
-const modelFileBytesMax = 12 * fileBytesMax;
+const modelFileBytesMax = 12 * chunkBytes;
 const isModelFile = (path: string): boolean => path.endsWith('.safetensors') || path.endsWith(checkpointFile);
 
 /** Node reads less than 2 GiB in one call. */
 async function readInChunks(file: FileHandle, size: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(size);
   for (let at = 0; ;) {
-    const { bytesRead } = await file.read(bytes.subarray(at, at + fileBytesMax));
+    const { bytesRead } = await file.read(bytes.subarray(at, at + chunkBytes));
     at += bytesRead;
     if (bytesRead === 0 || at === size) return bytes.subarray(0, at);
   }
@@ -296,11 +296,11 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
       if (!stats.isFile()) {
         return `which is not a file: ${path}${stats.isDirectory() ? ' (end the path of a data folder with /)' : ''}`;
       }
-      if (stats.size > fileBytesMax && isModelFile(path)) {
+      if (stats.size > chunkBytes && isModelFile(path)) {
         if (stats.size > modelFileBytesMax) return `which is larger than 12 GiB: ${path}`;
         return await readInChunks(file, stats.size);
       }
-      if (stats.size > fileBytesMax) return `which is larger than 1 GiB: ${path}`;
+      if (stats.size > limits.dataFileBytesMax) return `which is larger than 2 GiB: ${path}`;
       return await file.readFile();
     } finally {
       await file.close();

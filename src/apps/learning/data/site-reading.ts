@@ -1,6 +1,7 @@
 /** Reads sites into one packed folder, of which each entry is the packed folder of a site, or says why there is none. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { limits } from '../../../kernel/limits.ts';
 import { inNaturalOrder } from '../../../kernel/text/natural-order.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { FolderRequest } from '../../../ml/data/folder-names.ts';
@@ -13,8 +14,6 @@ import { findJsonTables } from './folder-listing.ts';
 import { notesOnStrays, readFolder } from './folder-reading.ts';
 import { readSiteTables, tableFileWords } from './site-tables.ts';
 import { isTableName } from './table-reading.ts';
-
-const bytesMax = 1024 * 1024 * 1024;
 
 function unreadable(error: unknown): string {
   const { code, path } = error as NodeJS.ErrnoException;
@@ -40,7 +39,7 @@ async function readSite(parent: string, request: FolderRequest): Promise<FoundFi
     if (hasTables(request)) return await packSiteTables(parent, request);
     const stats = statSync(path);
     if (!stats.isFile() || request.format === 'images') return (await readFolder(parent, request)) ?? 'which is gone';
-    if (stats.size > bytesMax) return 'which is larger than 1 GiB';
+    if (stats.size > limits.dataFileBytesMax) return 'which is larger than 2 GiB';
     return { bytes: packFolder([{ name: request.path, bytes: readFileSync(path) }]), notes: [] };
   } catch (error) {
     return error instanceof DatasetRefused ? `which is too large: ${error.message}` : unreadable(error);
@@ -72,7 +71,7 @@ export async function readSites(parent: string, request: FolderRequest): Promise
         continue;
       }
       totalBytes += site.bytes.length;
-      if (totalBytes > 2 * bytesMax) return `which is larger than 2 GiB: ${root}`;
+      if (totalBytes > limits.dataFileBytesMax) return `which is larger than 2 GiB: ${root}`;
       entries.push({ name, bytes: site.bytes });
       notes.push(...site.notes);
     }

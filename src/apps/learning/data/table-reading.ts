@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { limits } from '../../../kernel/limits.ts';
 import { fileEndings, type OwnFormat } from '../../../ml/data/own-options.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import type { FolderEntry } from '../../../ml/data/packed-folder.ts';
@@ -9,8 +10,6 @@ import { hasWord, testWords, trainWords } from '../../../ml/data/split-names.ts'
 import { isPartFile, isPartitionFolder } from '../../../ml/data/table/partition-keys.ts';
 import { isFolder } from '../../../platform/site-folders.ts';
 import { listFolder, type ListedFile, type Listing, type Neighbours } from './folder-listing.ts';
-
-const bytesMax = 1024 * 1024 * 1024;
 
 export const isTableName = (name: string): boolean => fileEndings.csv.test(name) || fileEndings.parquet.test(name);
 
@@ -109,7 +108,7 @@ export async function readTableFiles(
   );
   const entries: FolderEntry[] = [];
   const leftOut = new Set<string>();
-  let roomBytes = bytesMax;
+  let roomBytes = limits.dataFileBytesMax;
 
   const read = async ({ name, path, format }: ListedFile): Promise<FolderEntry> => {
     try {
@@ -125,7 +124,7 @@ export async function readTableFiles(
 
   for (const file of files) {
     await nextTurn(); // Signals and heartbeats are served meanwhile.
-    const oversize = file.bytes > roomBytes ? 'makes the table larger than 1 GiB' : undefined;
+    const oversize = file.bytes > roomBytes ? 'makes the table larger than 2 GiB' : undefined;
     const problem = problems.get(file) ?? oversize;
     const entry = problem === undefined ? await read(file) : unreadEntry(file.name, problem);
     roomBytes -= entry.bytes.length;

@@ -11,6 +11,7 @@
  */
 import { compareText } from '../../../kernel/ids.ts';
 import type { Split } from '../splits.ts';
+import { finiteValuesOf } from '../table/scale-check.ts';
 import type { DeclaredColumn } from './declared-columns.ts';
 import type { SitePolicy } from './site-policy.ts';
 import { countPersons, type Persons } from './site-split.ts';
@@ -36,6 +37,7 @@ export function dropRowsWithGaps(
   // Sort by name, so that the result does not depend on the order of the scenario's columns.
   for (const { values } of unfilled.toSorted((a, b) => compareText(a.name, b.name))) {
     const hasGap = (row: number): boolean => Number.isNaN(values[row]);
+    if (!values.includes(Number.NaN)) continue;
     const isDropped = treatsRowsSingly === true || countPersons(keptRows.filter(hasGap), persons) >= policy.personsMin;
     if (isDropped) keptRows = keptRows.filter((row) => !hasGap(row));
   }
@@ -82,7 +84,9 @@ function fillFromSite(column: DeclaredColumn, { train, test }: Split, { policy, 
 /** Replaces the values that too few persons have by the typical value. Returns whether any value was replaced. */
 function mergeRareValues(column: DeclaredColumn, split: Split, rules: FillRules): boolean {
   const { values, categories } = column;
-  const rowsWithValue = (rows: readonly number[]): number[] => rows.filter((row) => Number.isFinite(values[row]));
+  const hasValue = (row: number): boolean => Number.isFinite(values[row]);
+  const rowsWithValue = (rows: readonly number[]): readonly number[] =>
+    rows.every(hasValue) ? rows : rows.filter(hasValue);
   const train = rowsWithValue(split.train);
   const test = rowsWithValue(split.test);
   const typical = categories.length === 0 ? majorityValue(train, values) : typicalValue(train, column);
@@ -135,7 +139,7 @@ function majorityValue(rows: readonly number[], values: Float64Array): number {
 
 /** The median of numbers, or the most common category. */
 function typicalValue(rows: readonly number[], column: DeclaredColumn): number {
-  const finiteValues = Float64Array.from(rows, (row) => column.values[row]!).filter((value) => Number.isFinite(value));
+  const finiteValues = finiteValuesOf(new Float64Array(rows).map((row) => column.values[row]!));
   if (finiteValues.length === 0) return column.scale.mean;
   if (column.categories.length === 0) return finiteValues.sort()[finiteValues.length >> 1]!;
 

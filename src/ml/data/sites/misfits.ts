@@ -8,11 +8,17 @@
 import { childKey, drawUniform, type DrawKey } from '../../../kernel/draws.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { fewOf } from '../own-samples.ts';
-import { compareWithScale, describeScale, findOtherUnit, type ColumnScale } from '../table/scale-check.ts';
+import {
+  compareWithScale,
+  describeScale,
+  findOtherUnit,
+  finiteValuesOf,
+  type ColumnScale,
+} from '../table/scale-check.ts';
 import { quoted } from '../table/values.ts';
 import { textBytesMax } from '../texts.ts';
 import type { DeclaredColumn } from './declared-columns.ts';
-import { countRowsByPerson, type Persons } from './site-split.ts';
+import type { Persons } from './site-split.ts';
 import type { SiteTable } from './site-table.ts';
 
 /** A site goes on with the misfits of this many persons, or of this share of them. The drawn limit may be higher. */
@@ -43,10 +49,13 @@ export type FitTest = (secret: DrawKey) => string | undefined;
 export type Weigher = (isCounted: (row: number) => boolean) => number;
 
 export function makeWeigher(rows: number, persons: Persons): Weigher {
-  const personOfRow = Uint32Array.from({ length: rows }, (_, row) => persons.of(row));
-  const rowsOfPerson = countRowsByPerson(personOfRow);
-  const shares = Float64Array.from(personOfRow, (person) => 1 / rowsOfPerson.get(person)!);
-  return (isCounted) => shares.reduce((sum, share, row) => (isCounted(row) ? sum + share : sum), 0);
+  const rowsOfPerson = new Uint32Array(persons.ids?.length ?? rows);
+  for (let row = 0; row < rows; row += 1) rowsOfPerson[persons.of(row)]! += 1;
+  return (isCounted) => {
+    let weight = 0;
+    for (let row = 0; row < rows; row += 1) if (isCounted(row)) weight += 1 / rowsOfPerson[persons.of(row)]!;
+    return weight;
+  };
 }
 
 interface Misfits {
@@ -73,8 +82,9 @@ function testCount({ count, among, tolerance, declared, remedy }: Misfits): FitT
 export function testClasses(classes: Float64Array, declared: readonly string[], weigh: Weigher): FitTest {
   const count = weigh((row) => classes[row] === Infinity);
   const among = weigh((row) => !Number.isNaN(classes[row]));
-  const rowsOfClass = Map.groupBy(classes, (place) => place);
-  const countRows = (place: number): number => rowsOfClass.get(place)?.length ?? 0;
+  const rowsOfClass = new Map<number, number>();
+  for (const place of classes) rowsOfClass.set(place, (rowsOfClass.get(place) ?? 0) + 1);
+  const countRows = (place: number): number => rowsOfClass.get(place) ?? 0;
   const mayBeRenamed = [...declared.keys()].some((place) => countRows(place) < countRows(Infinity));
   const remedy =
     'Too many classes are undeclared: rename or remove them, or ask the coordinator to add them to sites.classes.';
@@ -106,11 +116,11 @@ export function testValues(column: DeclaredColumn, weigh: Weigher): FitTest {
 
 /** The first number of each person. */
 function oneValueOfEach(values: Float64Array, persons: Persons): Float64Array {
-  const firstValues = new Map<number, number>();
-  for (const [row, value] of values.entries()) {
-    if (Number.isFinite(value) && !firstValues.has(persons.of(row))) firstValues.set(persons.of(row), value);
+  const firstValues = new Float64Array(persons.ids?.length ?? values.length).fill(Number.NaN);
+  for (let row = values.length - 1; row >= 0; row -= 1) {
+    if (Number.isFinite(values[row])) firstValues[persons.of(row)] = values[row]!;
   }
-  return Float64Array.from(firstValues.values());
+  return finiteValuesOf(firstValues);
 }
 
 /** A scale near the declared one, so that the coordinator does not know where the limits lie. */

@@ -49,7 +49,8 @@ export const readSite = (site: FolderEntry, reading: SiteReading): SiteParts =>
   refusingUnreadable(site, reading, () => makeParts(site, reading));
 
 /** The count that a site states of its training set. Where DP-SGD protects persons, it would not hide that of rows. */
-export const countUnits = (data: Dataset): number => rowsOfPersonsIn(data).length;
+export const countUnits = (data: Dataset): number =>
+  data.owners === undefined ? data.labels.length : rowsOfPersonsIn(data).length;
 
 /** Runs `read`, and keeps from other nodes why the site's files cannot be read. Throws `SiteRefused`. */
 export function refusingUnreadable<Result>(site: FolderEntry, { format }: SiteReading, read: () => Result): Result {
@@ -228,11 +229,10 @@ function reportGaps(
   { options: { missing }, policy }: SiteReading,
 ): { readonly isRefused: boolean; readonly warnings: readonly string[] } {
   const rows = samples.labels.length;
-  const kept = new Set([...complete.train, ...complete.test]);
-  const lost = [...chosen.train, ...chosen.test].filter((row) => !kept.has(row));
-  const unfilled = columns.filter(
-    ({ fill, values }) => fill === undefined && values.some((value) => Number.isNaN(value)),
-  );
+  const isKept = new Uint8Array(rows);
+  for (const part of [complete.train, complete.test]) for (const row of part) isKept[row] = 1;
+  const lost = chosen.train.concat(chosen.test).filter((row) => isKept[row] === 0);
+  const unfilled = columns.filter(({ fill, values }) => fill === undefined && values.includes(Number.NaN));
   const where = `gaps in ${fewOf(unfilled.map(({ name }) => name))}`;
   if (lost.length === 0) {
     const few = `Too few persons have ${where} to leave them out unnoticed, so usual values stand in for features. Rows without a label are left out.`;

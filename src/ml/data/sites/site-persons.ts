@@ -137,6 +137,7 @@ function numberSitePersons(keys: readonly string[], spellings: readonly string[]
 /** Without a column of persons, a refusal covers only its own row. */
 function assignRows(table: SiteTable, rules: PersonRules): AssignedRows {
   refuseUncheckedErasures(rules);
+  if (table.consentColumns.length === 0) return { table, persons: onePersonEachRow, notes: [], warnings: [] };
   const keys = Array.from({ length: table.rows }, (_, row) => String(row));
   const { consenting, warnings } = screenTable(table, keys, 'row', rules);
   return { table: selectRows(table, consenting), persons: onePersonEachRow, notes: [], warnings };

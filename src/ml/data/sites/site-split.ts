@@ -23,7 +23,7 @@ export interface Persons {
 export const onePersonEachRow: Persons = { of: (row) => row };
 
 export function countPersons(rows: readonly number[], persons: Persons): number {
-  return new Set(rows.map(persons.of)).size;
+  return persons.ids === undefined ? rows.length : new Set(rows.map(persons.of)).size;
 }
 
 /** How many rows each person has, in the order of their first rows. */

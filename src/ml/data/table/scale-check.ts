@@ -27,7 +27,7 @@ export interface ScaleMismatch {
  * finite are ignored.
  */
 export function compareWithScale(values: Float64Array, scale: ColumnScale): ScaleMismatch | undefined {
-  const numbers = values.filter((value) => Number.isFinite(value));
+  const numbers = finiteValuesOf(values);
   if (numbers.length === 0) return undefined;
 
   const { mean, deviation } = scaleOf(numbers);
@@ -62,15 +62,26 @@ const factorMismatchMax = 1.3;
 /** Flags and counts up to this size have no unit, and a chosen group may have a rare value in every row. */
 const countMax = 10;
 
+/** A copy without the gaps and misfits. The `filter` of typed arrays takes many times as long. */
+export function finiteValuesOf(values: Float64Array): Float64Array {
+  const finite = new Float64Array(values.length);
+  let count = 0;
+  for (let row = 0; row < values.length; row += 1) if (Number.isFinite(values[row])) finite[count++] = values[row]!;
+  return finite.subarray(0, count);
+}
+
 function scaleOf(numbers: Float64Array): ColumnScale {
-  const mean = numbers.reduce((sum, value) => sum + value, 0) / numbers.length;
-  const squares = numbers.reduce((sum, value) => sum + (value - mean) * (value - mean), 0);
+  let sum = 0;
+  for (let at = 0; at < numbers.length; at += 1) sum += numbers[at]!;
+  const mean = sum / numbers.length;
+  let squares = 0;
+  for (let at = 0; at < numbers.length; at += 1) squares += (numbers[at]! - mean) * (numbers[at]! - mean);
   return { mean, deviation: Math.sqrt(squares / numbers.length) };
 }
 
 /** The finite values in ascending order, with those at both ends moved inwards (winsorised). */
 function withoutOutliers(values: Float64Array): Float64Array {
-  const sorted = values.filter((value) => Number.isFinite(value)).toSorted();
+  const sorted = finiteValuesOf(values).sort();
   const moved = Math.ceil(outlierShare * sorted.length);
   if (sorted.length < valuesMin) return sorted;
   return sorted.fill(sorted[moved]!, 0, moved).fill(sorted.at(-1 - moved)!, -moved);
@@ -106,7 +117,7 @@ export function findOtherUnit(values: Float64Array, scale: ColumnScale): number 
   if (numbers.length < 2 || isCount) return undefined;
 
   const median = numbers[Math.floor(numbers.length / 2)]!;
-  const areMostFar = 2 * numbers.filter((value) => isFarFrom(scale, value)).length > numbers.length;
+  const areMostFar = 2 * numbers.reduce((count, value) => count + Number(isFarFrom(scale, value)), 0) > numbers.length;
   if (areMostFar) return rounded(median);
   if (numbers.length < valuesMin) return undefined;
 

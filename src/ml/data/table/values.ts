@@ -30,11 +30,14 @@ const wholeMax = 1e15;
 export function plainNumber(text: string, decimal: Decimal): number {
   const written = decimal === 'comma' && text.includes(',') ? text.replace(',', '.') : text;
   if (decimal === 'comma' && text.includes('.')) return Number.NaN;
-  return plainForm.test(written) && Number.isFinite(Math.fround(Number(written))) ? Number(written) : Number.NaN;
+  const value = plainForm.test(written) ? Number(written) : Number.NaN;
+  return Number.isFinite(Math.fround(value)) ? value : Number.NaN;
 }
 
 /** Parses a human-formatted number; NaN if the cell is not a number or is too large for float32. */
 export function writtenNumber(cell: string, decimal: Decimal): number {
+  // Most texts begin with a letter, and no number does.
+  if (/^[A-Za-z]/u.test(cell)) return Number.NaN;
   let text = /^[\u0020-\u007e]*$/u.test(cell)
     ? cell.trim()
     : cell.normalize('NFKC').trim().replaceAll(/[−–]/gu, '-').replaceAll(/[’`]/gu, "'");

@@ -14,7 +14,7 @@ import { evaluateTask, samplesOf } from '../../../ml/tasks/training-tasks.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { evaluateLocally } from '../../../ml/training/local-training.ts';
 import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
-import { dealIntoFolds, trainAlone, usualPasses, type StepSettings } from '../../../ml/training/training-alone.ts';
+import { countUsualPasses, dealIntoFolds, trainAlone, type StepSettings } from '../../../ml/training/training-alone.ts';
 import { evaluatePrivatelyTask } from '../private-training/site-score.ts';
 import { evaluationOf, figuresByName, measuredFiguresOf, poolOfSite } from '../training/site-figures.ts';
 import { keepInMemory } from './training.ts';
@@ -59,7 +59,7 @@ export type ComparisonInput = {
 
 /** The operations that a comparison usually takes. */
 export const estimateWork = (model: DataModel, train: BlobRef): number =>
-  3 * forwardOperations(model) * samplesOf(model, train) * usualPasses;
+  3 * forwardOperations(model) * samplesOf(model, train) * countUsualPasses(samplesOf(model, train));
 
 /** Scores weights as a site scores any model, but takes R² from the sums, since the plain one is cut off at 0. */
 function scoreWeights(

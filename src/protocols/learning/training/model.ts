@@ -10,7 +10,14 @@ import { featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { hasText } from '../../../ml/data/texts.ts';
 import { unfitForConvolution } from '../../../ml/models/convolution-shape.ts';
 import { ModelRefused } from '../../../ml/models/model-refused.ts';
-import { fittedTo, LayersModel, type DataModel } from '../../../ml/models/models.ts';
+import {
+  drawnWeightsMax,
+  fittedTo,
+  inputsOf,
+  LayersModel,
+  parameterCount,
+  type DataModel,
+} from '../../../ml/models/models.ts';
 import { fileModelOf, withBase } from '../../../ml/models/own-model.ts';
 import { withProbedKinds } from '../../../ml/privacy/probed-kinds.ts';
 import { checkOwnModel } from '../../../ml/training/gradient-check.ts';
@@ -87,9 +94,18 @@ function fittedModel(
   }
   const { channels, height, width, classes } = data;
   const inputs = featuresPerSample(data);
-  if (model === 'softmax') return { name: 'softmax', inputs, classes };
-  if (model !== 'cnn') return { name: 'mlp', inputs, hidden, classes };
+  if (model === 'softmax') return requireDrawable({ name: 'softmax', inputs, classes });
+  if (model !== 'cnn') return requireDrawable({ name: 'mlp', inputs, hidden, classes });
   const unfit = unfitForConvolution(data);
   if (unfit !== undefined) throw new ModelRefused(unfit);
   return { name: 'cnn', channels, height, width, classes };
+}
+
+/** Throws `ModelRefused` for a dense model that is too large for its samples. */
+function requireDrawable(model: DataModel): DataModel {
+  const weights = parameterCount(model);
+  if (weights <= drawnWeightsMax) return model;
+  const size = `samples of ${inputsOf(model)} values give the ${model.name} ${weights} weights`;
+  const remedy = 'lower training.imageSize or training.hidden, or take another model';
+  throw new ModelRefused(`${size}, and ${drawnWeightsMax} are possible: ${remedy}`);
 }

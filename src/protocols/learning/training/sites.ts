@@ -59,7 +59,15 @@ import {
   writePolicy,
   type RawJudgedOptions,
 } from './site-policy.ts';
-import { declaredEncoding, formatOf, hasSites, probeOf, sidesOf, type RawSiteOptions } from './site-shape.ts';
+import {
+  declaredEncoding,
+  formatOf,
+  hasSites,
+  probeOf,
+  sidesOf,
+  withPrediction,
+  type RawSiteOptions,
+} from './site-shape.ts';
 import { learningModelOf, wantedStatistics, type RawStatisticsOptions } from './statistics.ts';
 
 type RawOptions = RawSiteOptions &
@@ -292,7 +300,7 @@ function simulatedSites(
     wanted,
     encoding,
     raw.sites,
-    ownOptionsOf(raw),
+    ownOptionsOf(withPrediction(raw)),
     raw.privacy,
     noisesMetrics(raw),
     nameOfSite(raw, 0),
