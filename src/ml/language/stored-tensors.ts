@@ -3,8 +3,7 @@
  * takes.
  */
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
-import { floatsOfBytes } from '../floats.ts';
-import { quotedName, type PlacedTensor, type TensorTypes } from '../models/safetensors-reader.ts';
+import { floatsOfTensor, quotedName, type PlacedTensor, type TensorTypes } from '../models/safetensors-reader.ts';
 import type { TensorName, TensorSource, TernaryMatrix } from '../transformer/packing.ts';
 import { layerCount, sectionsOf, type Part } from '../transformer/shape.ts';
 import type { ModelConfig, TernaryForm } from './config.ts';
@@ -245,23 +244,4 @@ function tieHead(stored: Map<string, StoredTensor>, tableName: string): void {
   stored.set(tableName, table === undefined ? head : { ...table, read: readEqual });
 }
 
-/** Every F16 and BF16 number is a float32, so nothing is rounded. */
-function valuesOf({ type, read }: StoredTensor): Float32Array {
-  const bytes = read();
-  if (type === 'F32') return floatsOfBytes(bytes);
-  const halves = new Uint16Array(bytes.buffer, bytes.byteOffset, bytes.length / 2);
-  const words = new Uint32Array(halves.length);
-  if (type === 'BF16') for (let at = 0; at < halves.length; at += 1) words[at] = halves[at]! << 16;
-  else for (let at = 0; at < halves.length; at += 1) words[at] = widened(halves[at]!);
-  return new Float32Array(words.buffer);
-}
-
-/** The bits of binary32 for those of binary16 (IEEE 754, §3.4). */
-function widened(half: number): number {
-  const sign = (half & 0x8000) << 16;
-  const exponent = (half >> 10) & 31;
-  const fraction = half & 0x3ff;
-  if (exponent > 0) return sign | ((exponent === 31 ? 255 : exponent + 112) << 23) | (fraction << 13);
-  const shift = Math.clz32(fraction) - 21;
-  return fraction === 0 ? sign : sign | ((113 - shift) << 23) | (((fraction << shift) & 0x3ff) << 13);
-}
+const valuesOf = (tensor: StoredTensor): Float32Array => floatsOfTensor(tensor, tensor.read());

@@ -3,16 +3,16 @@
  * in its safetensors/src/tensor.rs).
  *
  * The file is untrusted, so everything is checked: names are unique, tensors fill the data section without holes or
- * overlaps, shapes match the byte counts, and what is not float32 is refused rather than converted, because a
- * conversion would change the model's weights. Only the integer `num_batches_tracked` of PyTorch's batch normalisation
- * is skipped: no result depends on it.
+ * overlaps, and shapes match the byte counts. Numbers of other types become float32, as by PyTorch's `float()`. That is
+ * exact for all but F64, and an integer that it would round is refused.
  */
 import { compareText } from '../../kernel/ids.ts';
 import { truncated } from '../../kernel/text/plain-words.ts';
+import { numberTypes, storedNumbers, viewOf, type NumberType } from '../data/arrays/stored-array.ts';
 import { floatsOfBytes } from '../floats.ts';
 import type { Metadata, NamedTensor } from './safetensors.ts';
 
-/** Thrown for bytes that are not a valid float32 safetensors file. */
+/** Thrown for bytes that are not a valid safetensors file. */
 export class SafetensorsRefused extends Error {
   static override readonly name = 'SafetensorsRefused';
   override readonly name = 'SafetensorsRefused';
@@ -27,9 +27,10 @@ export interface SafetensorsFile {
 const lengthBytes = 8;
 /** The reference implementation's bound on a header. */
 const headerBytesMax = 100_000_000;
+const exactIntegerMax = 16_777_216;
 const metadataName = '__metadata__';
-/** Types of the format that this reader knows by name and does not read. */
-const otherTypes: ReadonlySet<unknown> = new Set(
+/** The types of the format. */
+const knownTypes: ReadonlySet<unknown> = new Set(
   'BOOL F4 F6_E2M3 F6_E3M2 U8 I8 F8_E5M2 F8_E4M3 F8_E8M0 I16 U16 F16 BF16 I32 U32 F64 I64 U64 C64'.split(' '),
 );
 
@@ -49,9 +50,11 @@ function refuse(reason: string): never {
 export function readSafetensors(bytes: Uint8Array): SafetensorsFile {
   const header = headerOf(bytes);
   const data = bytes.subarray(lengthBytes + header.bytes);
-  const tensors = placedTensors(header, data.length, float32Types)
-    .filter(({ type }) => type === 'F32')
-    .map(({ name, shape, begin, end }) => ({ name, shape, values: floatsOfBytes(data.subarray(begin, end)) }));
+  const tensors = placedTensors(header, data.length, realTypes).map((tensor) => ({
+    name: tensor.name,
+    shape: tensor.shape,
+    values: floatsOfTensor(tensor, data.subarray(tensor.begin, tensor.end)),
+  }));
   tensors.sort((a, b) => compareText(a.name, b.name));
   return { tensors, metadata: metadataOf(header.entries[metadataName]) };
 }
@@ -64,11 +67,44 @@ export interface TensorTypes {
   readonly advice: string;
 }
 
-const float32Types: TensorTypes = {
-  bytesOf: (type, name) =>
-    type === 'I64' && name.endsWith('.num_batches_tracked') ? 8 : type === 'F32' ? 4 : undefined,
-  advice: 'only F32 is read, so convert it first',
+const numberTypeOf = (type: string): NumberType | undefined =>
+  numberTypes.find(({ safetensors }) => safetensors === type);
+
+const realTypes: TensorTypes = {
+  bytesOf: (type) => numberTypeOf(type)?.bytes,
+  advice: 'that type is not read, so convert it to F32 first',
 };
+
+const tablesOfHalves = new Map<string, Float32Array>();
+
+/** Looks each value up among the 65,536 of its type, because a language model has billions. */
+function floatsOfHalves(type: NumberType, bytes: Uint8Array): Float32Array {
+  if (!tablesOfHalves.has(type.name)) {
+    const all = viewOf(new Uint8Array(new Uint16Array(65_536).map((_, bits) => bits).buffer));
+    const table = new Float32Array(65_536).map((_, bits) => Number(type.read(all, 2 * bits, true)));
+    tablesOfHalves.set(type.name, table);
+  }
+  const table = tablesOfHalves.get(type.name)!;
+  const values = new Float32Array(bytes.length / 2);
+  for (let at = 0; at < values.length; at += 1) values[at] = table[bytes[2 * at]! | (bytes[2 * at + 1]! << 8)]!;
+  return values;
+}
+
+/** The values of a tensor as float32. Throws `SafetensorsRefused`. */
+export function floatsOfTensor({ name, type }: Pick<PlacedTensor, 'name' | 'type'>, bytes: Uint8Array): Float32Array {
+  if (type === 'F32') return floatsOfBytes(bytes);
+  const numberType = numberTypeOf(type)!;
+  if (numberType.bytes === 2) return floatsOfHalves(numberType, bytes);
+  const { numberAt, textAt } = storedNumbers(bytes, numberType, true);
+  const isInteger = !type.startsWith('F');
+  return new Float32Array(bytes.length / numberType.bytes).map((_, at) => {
+    const value = numberAt(at);
+    if (!isInteger || Math.abs(value) <= exactIntegerMax) return value;
+    return refuse(
+      `tensor ${quotedName(name)} holds ${textAt(at)}, and float32 rounds integers above ${exactIntegerMax}`,
+    );
+  });
+}
 
 /** Where the tensors of a header lie in a data section of `dataBytes`. Throws `SafetensorsRefused`. */
 export function placedTensors(header: Header, dataBytes: number, types: TensorTypes): PlacedTensor[] {
@@ -207,7 +243,7 @@ function placedTensor(name: string, entry: unknown, types: TensorTypes): PlacedT
   if (unknown !== undefined) refuse(`${called} has an unknown field ${quotedName(unknown)}`);
   if (typeof dtype !== 'string') refuse(`${called} has no type`);
   const valueBytes = types.bytesOf(dtype, name);
-  if (valueBytes === undefined && otherTypes.has(dtype)) refuse(`${called} holds ${dtype}; ${types.advice}`);
+  if (valueBytes === undefined && knownTypes.has(dtype)) refuse(`${called} holds ${dtype}; ${types.advice}`);
   if (valueBytes === undefined) refuse(`${called} has an unknown type ${quotedName(dtype)}`);
   if (!Array.isArray(shape) || !shape.every(isCount)) refuse(`${called} has no shape of whole numbers`);
   if (!Array.isArray(offsets) || offsets.length !== 2 || !offsets.every(isCount)) {

@@ -73,6 +73,38 @@ test('a file that another program padded less, ordered otherwise or gave metadat
   });
 });
 
+function readValues(dtype: string, stored: ArrayBufferView & { length: number }): Float32Array {
+  const header = { a: { dtype, shape: [stored.length], data_offsets: [0, stored.byteLength] } };
+  return readSafetensors(fileOf(JSON.stringify(header), new Uint8Array(stored.buffer))).tensors[0]!.values;
+}
+
+test.each([
+  { dtype: 'BF16', exponentBits: 8, fractionBits: 7 },
+  { dtype: 'F16', exponentBits: 5, fractionBits: 10 },
+  { dtype: 'F8_E5M2', exponentBits: 5, fractionBits: 2 },
+  { dtype: 'F8_E4M3', exponentBits: 4, fractionBits: 3 },
+])('every number of $dtype has the value that its bits define', ({ dtype, exponentBits, fractionBits }) => {
+  const [exponents, fractions] = [2 ** exponentBits, 2 ** fractionBits];
+  const valueOf = (bits: number): number => {
+    const sign = bits < exponents * fractions ? 1 : -1;
+    const exponent = Math.floor(bits / fractions) % exponents;
+    const fraction = (bits % fractions) / fractions;
+    const bias = exponents / 2 - 1;
+    if (exponent === exponents - 1 && dtype !== 'F8_E4M3') return fraction === 0 ? sign * Infinity : NaN;
+    if (exponent === exponents - 1 && fraction === 7 / 8) return NaN;
+    return exponent === 0 ? sign * fraction * 2 ** (1 - bias) : sign * (1 + fraction) * 2 ** (exponent - bias);
+  };
+  const all = [...Array(2 * exponents * fractions).keys()];
+  const values = readValues(dtype, all.length === 256 ? Uint8Array.from(all) : Uint16Array.from(all));
+  expect(all.filter((bits) => !Object.is(values[bits], valueOf(bits)))).toEqual([]);
+});
+
+test('doubles are rounded, and the integers and booleans of buffers are read', () => {
+  expect(readValues('F64', Float64Array.of(0.1, -3))).toEqual(Float32Array.of(0.1, -3));
+  expect(readValues('I64', BigInt64Array.of(-5n, 16_777_216n))).toEqual(Float32Array.of(-5, 16_777_216));
+  expect(readValues('BOOL', Uint8Array.of(1, 0))).toEqual(Float32Array.of(1, 0));
+});
+
 describe('what is no such file is refused in words', () => {
   const one = (entry: string): string => `{"a":${entry}}`;
   const shifted = (from: string, to: string): string =>
@@ -98,10 +130,8 @@ describe('what is no such file is refused in words', () => {
     ],
     ['an entry that is none', fileOf(one('7')), /not described by an object/u],
     ['an unknown field', fileOf(one(whole.replace('{', '{"stride":1,'))), /unknown field "stride"/u],
-    ['halves', fileOf(one(whole.replace('F32', 'F16'))), /"a" holds F16; only F32 is read/u],
-    ['brain floats', fileOf(one(whole.replace('F32', 'BF16'))), /holds BF16/u],
-    ['doubles', fileOf(one(whole.replace('F32', 'F64'))), /holds F64/u],
-    ['integers', fileOf(one(whole.replace('F32', 'I64'))), /holds I64/u],
+    ['complex numbers', fileOf(one(whole.replace('F32', 'C64'))), /"a" holds C64; that type is not read/u],
+    ['integers that float32 rounds', fileOf(one(whole.replace('F32', 'I32'))), /"a" holds 1065353216, and float32/u],
     ['an unknown type', fileOf(one(whole.replace('F32', 'F33'))), /unknown type "F33"/u],
     ['no type', fileOf(one('{"shape":[3],"data_offsets":[0,12]}')), /"a" has no type/u],
     ['half a side', fileOf(one(whole.replace('[3]', '[1.5,2]'))), /no shape of whole numbers/u],

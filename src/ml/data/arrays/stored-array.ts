@@ -35,6 +35,15 @@ function float16(bits: number): number {
   return (sign * (exponent === 0 ? fraction : (1024 + fraction) * (1 << (exponent - 1)))) / 0x100_0000;
 }
 
+/** The 8-bit float E4M3 (Micikevicius et al., "FP8 Formats for Deep Learning", 2022), which has no infinities. */
+function float8(bits: number): number {
+  const sign = bits >> 7 === 0 ? 1 : -1;
+  const exponent = (bits >> 3) & 15;
+  const fraction = bits & 7;
+  if (exponent === 15 && fraction === 7) return Number.NaN;
+  return (sign * (exponent === 0 ? fraction : (8 + fraction) * (1 << (exponent - 1)))) / 512;
+}
+
 export interface NumberType {
   readonly name: string;
   readonly bytes: number;
@@ -66,6 +75,8 @@ export const numberTypes: readonly NumberType[] = [
     safetensors: 'I64',
     read: (view, at, little) => view.getBigInt64(at, little),
   },
+  { name: 'float8_e4m3fn', bytes: 1, safetensors: 'F8_E4M3', read: (view, at) => float8(view.getUint8(at)) },
+  { name: 'float8_e5m2', bytes: 1, safetensors: 'F8_E5M2', read: (view, at) => float16(view.getUint8(at) << 8) },
   {
     name: 'float16',
     bytes: 2,
