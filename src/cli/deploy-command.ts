@@ -77,7 +77,7 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
         .argParser(collect)
         .default([], 'none'),
     )
-    .option('--memory <quantity>', 'memory of one pod or node (default: 4Gi, or 1Gi in a live network)');
+    .option('--memory <quantity>', 'memory of one pod or node (default: 4Gi, or no limit in a live network)');
   addFlagsOfHunts(verb);
   addFlagsOfNetworks(verb);
   verb

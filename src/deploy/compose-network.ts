@@ -128,7 +128,7 @@ function common(plan: ComposePlan) {
     user,
     restart: 'unless-stopped',
     stop_grace_period: `${stopSeconds}s`,
-    mem_limit: `${memoryMib}m`,
+    ...(memoryMib !== undefined && { mem_limit: `${memoryMib}m` }),
     read_only: true,
     tmpfs: ['/tmp'],
     cap_drop: ['ALL'],

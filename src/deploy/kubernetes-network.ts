@@ -214,12 +214,15 @@ function ownKey({ image }: KubernetesPlan, { roles: { length: count } }: PodSet)
   };
 }
 
+/** The memory that is reserved for a pod without a limit. */
+const requestedMib = 1_024;
+
 function nodeContainer(plan: KubernetesPlan, set: PodSet): Fields {
   const { name, image, memoryMib } = plan;
   const hasCache = downloads(plan, set);
   const hasShares = sharesOf(plan, set.pods.flat()).length > 0;
   const variables = { ...nodeEnvironment, TMPDIR: '/scratch', ...(hasCache ? { XDG_CACHE_HOME: cacheFolder } : {}) };
-  const memory = `${memoryMib}Mi`;
+  const memory = `${memoryMib ?? requestedMib}Mi`;
   const asked = (path: string): Value => ({ httpGet: { path, port: 'control' }, timeoutSeconds: 5 });
   return {
     name: 'node',
@@ -237,7 +240,7 @@ function nodeContainer(plan: KubernetesPlan, set: PodSet): Fields {
     readinessProbe: { ...(asked('/readyz') as Fields), periodSeconds: 5 },
     resources: {
       requests: { cpu: '250m', memory },
-      limits: { memory, ...(hasCache ? {} : { 'ephemeral-storage': '2Gi' }) },
+      limits: { ...(memoryMib !== undefined && { memory }), ...(hasCache ? {} : { 'ephemeral-storage': '2Gi' }) },
     },
     securityContext: restricted,
     volumeMounts: [

@@ -26,8 +26,8 @@ export interface NetworkPlan extends ImageUse {
   readonly name: string;
   /** The scenario file, as the user named it. */
   readonly scenario: string;
-  /** Memory of one node, in MiB. */
-  readonly memoryMib: number;
+  /** The most memory of one node, in MiB. There is no default, because what a trainer or a model needs is not known. */
+  readonly memoryMib: number | undefined;
   readonly nodes: ResolvedScenario['nodes'];
   /** The nodes that share a process. It has the name of its first node. */
   readonly machines?: readonly MachineNodes[] | undefined;

@@ -157,7 +157,7 @@ Restart=on-failure
 RestartPreventExitStatus=${exitCodes.stalled}
 RestartSec=2
 TimeoutStopSec=${stopSeconds}
-MemoryMax=${memoryMib}M
+MemoryMax=${memoryMib === undefined ? 'infinity' : `${memoryMib}M`}
 NoNewPrivileges=yes
 
 [Install]

@@ -28,7 +28,7 @@ interface Service {
   readonly tmpfs: readonly string[];
   readonly cap_drop: readonly string[];
   readonly security_opt: readonly string[];
-  readonly mem_limit: string;
+  readonly mem_limit?: string;
   readonly volumes: readonly (string | Placed)[];
   readonly configs: readonly Placed[];
   readonly secrets: readonly Placed[];
@@ -216,7 +216,9 @@ export class ComposeProject {
       mounts: this.#mounts(service, root),
       linux: {
         namespaces: [...namespaces, { type: 'network', path: this.#connect(name, host) }],
-        resources: { memory: { limit: Number(/^(\d+)m$/u.exec(service.mem_limit)![1]) * 2 ** 20 } },
+        resources: service.mem_limit && {
+          memory: { limit: Number(/^(\d+)m$/u.exec(service.mem_limit)![1]) * 2 ** 20 },
+        },
       },
     };
     const bundle = join(this.#work, name);

@@ -92,7 +92,7 @@ export async function deployNetwork(
     name: nameOf(scenario, flags, data.shares !== undefined),
     scenario: file!,
     image: imageOf(flags, 'orrery-node:latest'),
-    memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
+    memoryMib: flags.memory === undefined ? undefined : mebibytesOf(flags.memory),
     nodes,
     machines: scenario.machines,
     ...(scenario.carry && { unlinked: new Set(nodeIdsOf(scenario.nodes).filter((id) => !listens(id))) }),

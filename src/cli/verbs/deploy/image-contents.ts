@@ -16,6 +16,7 @@ import { contentOf } from '../../../terminal/deployment-record.ts';
 import type { DeployFlags } from '../../../terminal/surroundings.ts';
 import { siblingsOf, trainerPaths } from '../../watch/inputs.ts';
 import { isFromHub, type DeploymentData } from './deployment-data.ts';
+import { listsHubLibrary, refuseMissingPackages, type PythonCode } from './python-packages.ts';
 
 export interface ImagedScenario {
   readonly file: string;
@@ -30,6 +31,8 @@ export interface FoundContents {
   /** The tarballs that the deployment's folder gets. */
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly words: readonly string[];
+  /** Whether the trainer may load a pretrained model from the hub. */
+  readonly trainerFetches: boolean;
 }
 
 export const isInProject = (path: string): boolean => isInside(process.cwd(), resolve(path));
@@ -48,8 +51,6 @@ function listed(path: string): string {
   return isFolder(path) ? `${inImage}/` : inImage;
 }
 
-const onlyNumPy = 'The image has Python with NumPy. List other packages in requirements.txt.';
-
 export function imageContents(scenarios: readonly ImagedScenario[], { out, include = [] }: DeployFlags): FoundContents {
   const missing = include.find((path) => !existsSync(path));
   if (missing !== undefined) throw new CommandRefused(`--include ${missing} does not exist`);
@@ -63,6 +64,7 @@ export function imageContents(scenarios: readonly ImagedScenario[], { out, inclu
     .filter((path) => python !== undefined && isFile(path) && isInProject(path))
     .slice(0, 1)
     .map(listed);
+  const unchecked = programs.flatMap((one) => (one.isPython ? refuseMissingPackages(one, requirements[0]) : []));
   const tools = [...(python === undefined ? [] : ['python3-venv']), ...(packages.needsGit ? ['git'] : [])];
   const needsCertificates = tools.length > 0 || scenarios.some(({ data }) => data.items.some(isFromHub));
   const named = [...code.secrets, ...programs.flatMap(({ left }) => left), ...wanted.flatMap(mentionedBy)];
@@ -78,7 +80,7 @@ export function imageContents(scenarios: readonly ImagedScenario[], { out, inclu
       deployment: isInProject(out) ? pathInImage(out) : undefined,
       dataFolders: dataFoldersIn(scenarios, include),
       debianPackages: needsCertificates ? ['ca-certificates', ...tools] : [],
-      ...(python && { pip: requirements.length === 0 ? ['numpy'] : ['--requirement', ...requirements] }),
+      ...(python && { pip: ['numpy', ...requirements.flatMap((path) => ['--requirement', path])] }),
       needsDev: packages.needsDev === true,
       hasNpmrc: existsSync('.npmrc') && !isOwnRepository(),
     },
@@ -89,8 +91,9 @@ export function imageContents(scenarios: readonly ImagedScenario[], { out, inclu
         .filter((path) => !isInProject(path))
         .map((path) => `The image lacks ${path}: move it into the project.`),
       ...withheld.map((path) => `The image lacks ${path}, which may be secret or private. --include adds it.`),
-      ...(python && requirements.length === 0 ? [onlyNumPy] : []),
+      ...unchecked,
     ],
+    trainerFetches: requirements.some(listsHubLibrary),
   };
 }
 
@@ -146,9 +149,7 @@ function resolvedBy(file: string, text: string): string[] {
   });
 }
 
-interface ProgramCode {
-  readonly folder: string;
-  readonly paths: readonly string[];
+interface ProgramCode extends PythonCode {
   /** Files that the program names, and that are not copied. */
   readonly left: readonly string[];
   readonly isPython: boolean;
@@ -169,7 +170,11 @@ function programOf({ file, loaded, data }: ImagedScenario): ProgramCode[] {
   const code = scripts.filter((path) => path.endsWith('.py') || !isSecret(basename(path)));
   const left = named.filter((path) => isInProject(path) && isFile(path) && !code.includes(path));
   const { files, secrets } = ownCode(code);
-  return [{ folder, paths: files, left: [...left, ...secrets], isPython }];
+  const { privacy } = loaded.scenario.sections[program.section] as {
+    readonly privacy?: { readonly mechanism?: string };
+  };
+  const run = { scripts: named.filter((path) => code.includes(path)), isPrivate: privacy?.mechanism === 'dp-sgd' };
+  return [{ folder, paths: files, left: [...left, ...secrets], isPython, ...run }];
 }
 
 const LockFile = Schema.fromJsonString(

@@ -23,6 +23,7 @@ import { dataFolderOf, nodePlaces, systemdFiles } from '../../../deploy/systemd-
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { NodePlace } from '../../../live/node/node-address.ts';
 import { summaryFile } from '../../../live/service/data/data-summary.ts';
+import { needsOf } from '../../../live/service/data/node-needs.ts';
 import type { SystemDeployment } from '../../../live/service/live-services.ts';
 import { hasRunIn } from '../../../live/service/machine/member-places.ts';
 import { keyFileOf, makeTokenFile, newToken, tokenFile } from '../../../live/service/network/key-files.ts';
@@ -79,19 +80,27 @@ export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags, source:
     data: { summary, shares, items },
   } = source;
   if (flags.target === 'systemd') return systemdTarget(plan, flags, source.data);
-  const { contents, files, words } = imageContents([source], flags);
+  const { contents, files, words, trainerFetches } = imageContents([source], flags);
   refuseDataInImage(shares, contents);
   const isInImage = summary !== undefined && summary.length > mountedSummaryBytesMax;
   const brought = isInImage ? [{ name: summaryFile, target: `${imageDataFolder}/${summaryFile}` }] : [];
   const ownNodes = new Set(nodeIdsOf(plan.nodes));
   const placed = flags.target === 'compose' ? placeShares(shares) : placeSharesInSecrets(shares, ownNodes);
+  const callsTrainer = (node: NodeId): boolean =>
+    needsOf(loaded, node).some(
+      (need) => need.isUsed && need.hasProgram && ((need.share ?? (summary && need.summary))?.callsProgram ?? true),
+    );
+  const fetchingNodes = [
+    ...items.filter(isFromHub).flatMap(({ nodes }) => nodes),
+    ...(trainerFetches ? [...ownNodes].filter(callsTrainer) : []),
+  ];
   const inContainers: PlanWithoutKeys = {
     ...plan,
     shares: listSharePaths(plan, placed),
     contents: { ...contents, brought: [...contents.brought, ...brought] },
     firstPublicPlace: firstPublicPlaceOf(plan, flags),
     mountsSummary: summary !== undefined && !isInImage,
-    fetchingNodes: items.filter(isFromHub).flatMap(({ nodes }) => nodes.filter((node) => ownNodes.has(node))),
+    fetchingNodes: fetchingNodes.filter((node) => ownNodes.has(node)),
     hasProgram: namedProgram(loaded.scenario, loaded.registry) !== undefined,
   };
   const target =

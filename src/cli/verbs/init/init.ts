@@ -41,6 +41,8 @@ interface Template {
 
 type Outcome = 'created' | 'extended' | 'kept';
 
+const npmrcOfCheckout = '; Build and copy the checkout of Orrery, instead of linking it.\ninstall-links=true\n';
+
 const unwritable = (given: string, error: unknown): CommandRefused =>
   new CommandRefused(
     `The project cannot be written to ${given} (${(error as Error).message}). Name a writable folder.`,
@@ -52,7 +54,12 @@ function initTrainer(given: string, { template, withBug }: InitFlags, terminal: 
   const files = readTemplate(template);
   const { next } = JSON.parse(files.get('template.json')!) as { readonly next: readonly string[] };
   files.delete('template.json');
-  return writeFiles(given, { template, files, notes: [], next }, terminal);
+  // The image of a deployment installs Orrery from the project's package.json.
+  const installation = chooseInstallation(resolve(given));
+  const manifest = { private: true, type: 'module', dependencies: { orrery: installation.specifier } };
+  files.set('package.json', `${JSON.stringify(manifest, null, 2)}\n`);
+  if (installation.isCheckout) files.set('.npmrc', npmrcOfCheckout);
+  return writeFiles(given, { template, files, notes: installation.notes, next }, terminal);
 }
 
 function initService(given: string, project: Project, terminal: Surroundings['terminal']): number {
@@ -116,9 +123,7 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
   const { name, files, isGuided } = filesOf(flags);
   const installation = chooseInstallation(folder);
   const manifest = planManifest(folder, installation.specifier, `scenarios/${name}.yaml`);
-  if (installation.isCheckout) {
-    files.set('.npmrc', '; Build and copy the checkout of Orrery, instead of linking it.\ninstall-links=true\n');
-  }
+  if (installation.isCheckout) files.set('.npmrc', npmrcOfCheckout);
 
   const outcomes = new Map<string, Outcome>();
   try {

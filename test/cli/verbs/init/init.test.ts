@@ -25,7 +25,8 @@ test('the template lora keeps a file that exists, and has no bug to plant', asyn
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'train.py'), 'mine');
   expect((await init(folder, '--template', 'lora', '--with-bug')).exitCode).toBe(2);
-  expect((await init(folder, '--template', 'lora')).stdout).toBe('init=done template=lora written=7 kept=1\n');
+  expect((await init(folder, '--template', 'lora')).stdout).toBe('init=done template=lora written=10 kept=1\n');
+  expect(JSON.parse(read(folder, 'package.json')).dependencies).toHaveProperty('orrery');
   expect(read(folder, 'train.py')).toBe('mine');
 });
 
