@@ -14,7 +14,9 @@ test('text trains as in transformers with every method of peft, and the adapter 
     PYTHONPATH: join(repositoryRoot, 'sdk/python'),
   };
   const script = `${withoutCollection}; import pytest; raise SystemExit(pytest.main())`;
-  const checks = ['checks.py', 'token_checks.py'].map((name) => join(import.meta.dirname, 'adapters', name));
+  const checks = ['checks.py', 'token_checks.py', 'tie_checks.py'].map((name) =>
+    join(import.meta.dirname, 'adapters', name),
+  );
   const words = ['-B', '-c', script, '-q', '-p', 'no:cacheprovider', ...checks];
   const { status, stdout, stderr } = spawnSync(python, words, { env, encoding: 'utf8' });
   expect(status, stdout + stderr).toBe(0);

@@ -123,7 +123,6 @@ test('serve_torch saves drawn parameters, buffers and attributes, and only anoth
     'down.weight',
     'mask.bytes',
     'salts.bytes',
-    'tied.weight',
     'transient',
   ]);
   expect(project.load('load_module.py')).toEqual({

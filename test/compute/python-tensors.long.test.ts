@@ -98,7 +98,7 @@ if __name__ == "__main__":
 
 function expectTorchKindsKept(tensors: Record<string, number[]>, steps: number): void {
   expect(tensors).toMatchObject({ base: [0.5, -0], order: [1, 0], keep: [1, 0], scale: [0.25], steps: [steps] });
-  expect(tensors['b.weight']).toEqual(tensors['a.weight']);
+  expect(tensors).not.toHaveProperty(['b.weight']);
   expect(Math.min(...tensors['norm.running_var']!)).toBeGreaterThan(0);
   for (const name of ['filter', 'small', 'wide', 'norm.running_mean']) expect(tensors[name], name).not.toContain(0);
 }
@@ -160,5 +160,5 @@ class Net(torch.nn.Linear):
 orrery_trainer.serve_torch(Net, kinds={"second": "frozen"})`;
   const project = projectOf(context, 'torch', script, {});
   await project.run();
-  expect(tensorsOf(project)).toMatchObject({ first: [1, 1, 1], second: [1, 1, 1], teacher: [0.5] });
+  expect(tensorsOf(project)).toMatchObject({ first: [1, 1, 1], teacher: [0.5] });
 });

@@ -28,7 +28,7 @@ def describe_module_base(name, model, state):
 
     A loader takes the parameters that the file lacks for the base. `exceptions` names the tensors for which that is wrong.
     """
-    drawn_names = set(state.drawn.values())
+    drawn_names = {*state.drawn.values(), *state.views}
     described = describe_base(name, state.base, drawn_names)
     absent = set(model.state_dict()) - set(state.marks) - drawn_names
     restorable = set(state.base) - drawn_names

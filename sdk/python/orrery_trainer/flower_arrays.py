@@ -8,6 +8,7 @@ from flwr.app import Array, ArrayRecord
 
 from .flower_code import unsupported
 from .job import split
+from .ties import find_views
 from .torch_state import EXACT_INTEGER_MAX
 
 STATISTICS = {"running_mean": "statistic", "running_var": "variance"}
@@ -26,10 +27,15 @@ def numbered(arrays):
 
 
 class Layout:
-    """`plan["arrays"]` has the key in Flower, the name in Orrery and the type of each array, in Flower's order."""
+    """`plan["arrays"]` has the key in Flower, the name in Orrery and the type of each array, in Flower's order.
+
+    `plan["ties"]` has the source of each tied array. Flower's code gets such an array under each of its keys.
+    """
 
     def __init__(self, plan, head):
-        self._rows, self._tensors = plan["arrays"], head["tensors"]
+        self._tensors = head["tensors"]
+        names = {tensor["name"] for tensor in self._tensors}
+        self._rows = [(key, name if name in names else plan["ties"][name], dtype) for key, name, dtype in plan["arrays"]]
 
     def arrays(self, vector):
         named = split(vector, self._tensors)
@@ -44,6 +50,7 @@ class Layout:
             arrays = dict(zip(keys, arrays.values()))
         if missing := [key for key in keys if key not in arrays]:
             raise ValueError(f"{who} returned no array {missing[0]!r}, which the model has")
+        # Of tied arrays the last counts, as in load_state_dict.
         named = {name: arrays[key] for key, name, _ in self._rows}
         return [floats(tensor["name"], named[tensor["name"]], tuple(tensor["shape"])) for tensor in self._tensors]
 
@@ -103,12 +110,23 @@ def watching_state_dicts(seen):
         yield
 
 
+def _find_state(arrays, state_dicts):
+    """The first state dictionary with the values of these arrays; an empty one if there is none."""
+    for state in state_dicts:
+        pairs = zip(state.values(), arrays.values())
+        if len(state) == len(arrays) and all(np.array_equal(own.detach().cpu().double().numpy(), array) for own, array in pairs):
+            return state
+    return {}
+
+
 def names_of(arrays, state_dicts):
     """Numbered arrays get the names of a state dictionary with the same values, or numbers that sort in their order."""
     if list(arrays) != list(numbered(arrays)):
         return list(arrays)
-    for state in state_dicts:
-        pairs = zip(state.values(), arrays.values())
-        if len(state) == len(arrays) and all(np.array_equal(own.detach().cpu().double().numpy(), array) for own, array in pairs):
-            return list(state)
-    return [f"{place:04}" for place in range(len(arrays))]
+    return list(_find_state(arrays, state_dicts)) or [f"{place:04}" for place in range(len(arrays))]
+
+
+def ties_of(named, state_dicts):
+    """Maps the name of each array that is the very tensor of an earlier one to the name of that."""
+    state = _find_state(named, [state for state in state_dicts if list(state) == list(named)])
+    return {view: source for view, source in find_views(state).items() if state[view].is_set_to(state[source])}

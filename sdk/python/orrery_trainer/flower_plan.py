@@ -6,7 +6,7 @@ import numpy as np
 from flwr.app import ConfigRecord
 
 from .flower_advice import ADVICE_FOR_ALL, advice_on, advice_on_project, refuse_unfit
-from .flower_arrays import floats, marks_of, names_of, numbered, watching_state_dicts
+from .flower_arrays import floats, marks_of, names_of, numbered, ties_of, watching_state_dicts
 from .flower_client import UNORDERED
 from .flower_code import files_of, quietly, read_project, unsupported
 from .flower_orders import order_of, schedule_of
@@ -49,7 +49,10 @@ def plan_training(client, head):
     if any(array.dtype == np.float64 for array in arrays.values()):
         advice.append("arrays of float64 travel as float32, which keeps 7 digits.")
     named = dict(zip(names, arrays.values()))
-    tensors = [{"name": name, "shape": array.shape, **marks_of(name, array, named, asked)} for name, array in named.items()]
+    marks = {name: marks_of(name, array, named, asked) for name, array in named.items()}
+    for view, source in ties_of(named, seen).items():
+        marks[view]["viewOf"] = plan.setdefault("ties", {})[view] = source
+    tensors = [{"name": name, "shape": array.shape, **marks[name]} for name, array in named.items()]
     files = sorted({*own_files(), *files_of(client.reference), *files_of(plan["server"] or client.reference), "pyproject.toml"})
     advice += advice_on_project(plan, asked, files)
     reply = {"tensors": tensors, "plan": json.dumps(plan), "files": files, "advice": [f"Flower: {line}" for line in advice]}

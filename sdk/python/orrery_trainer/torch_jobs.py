@@ -1,5 +1,4 @@
 """Gives the jobs of a PyTorch trainer its tensors, its module and the scenario's optimiser."""
-import copy
 import functools
 
 from .torch_state import weights_of
@@ -12,22 +11,28 @@ class TorchTensors:
         self._trainer, self._torch, self._federated = trainer, trainer.torch, ()
 
     def prepare(self, job):
-        self._federated = [tensor["name"] for tensor in job._head["tensors"]]
+        self._federated = dict.fromkeys(tensor["name"] for tensor in job._head["tensors"])
         job.module = self._make_module
         job.make_optimizer = functools.partial(self._trainer.make_optimizer, job)
         if self._trainer.device != "cpu":
             self._torch.manual_seed(job.seed)
 
     def _make_module(self, weights):
-        """A copy, because a job may use several models at once. All copies share the frozen base."""
+        """A copy, because a job may use several models at once."""
         trainer = self._trainer
         if missing := [name for name in self._federated if name not in weights]:
             raise ValueError(f"job.module needs all tensors of the model, and lacks {missing[:5]}: write {{**weights, **part}}")
         with self._torch.no_grad():
             trainer.state.load(weights)
         trainer.model.zero_grad()
-        shared = {id(tensor): tensor for tensor in trainer.state.base.values()}
-        return copy.deepcopy(trainer.model, shared).train()
+        return trainer.state.copy_model().train()
+
+    def to_vector(self, named):
+        """Unlike a Vector, a module's `state_dict()` has tied tensors under all their names, and counts of batches."""
+        def is_spare(name):
+            return name in self._trainer.state.views or str(name).endswith("num_batches_tracked")
+
+        return {name: value for name, value in named.items() if name in self._federated or not is_spare(name)}
 
     def from_array(self, array):
         return self._torch.from_numpy(array).to(self._trainer.device)

@@ -7,6 +7,7 @@ import numpy as np
 from .base import base_tensors
 from .digests import bytes_of
 from .drawn import DRAWN_MARKS, EXACT_INTEGER_MAX, fits_float32, strip_bytes_suffix
+from .ties import find_views, is_compact
 
 
 def _is_integer(tensor):
@@ -60,6 +61,27 @@ def held_tensors(model):
     return {**others, **state}
 
 
+def with_views(model, names):
+    """These names of a module's tensors, and those of the tensors whose values lie in them."""
+    state = {name: value for name, value in model.state_dict(keep_vars=True).items() if _is_dense(value)}
+    views = find_views(dict(sorted(state.items(), key=lambda item: item[0] not in names)))
+    return {*names, *(view for view, source in views.items() if source in names)}
+
+
+def _find_ties(model):
+    """Maps each tensor of a module that follows from another to that source."""
+    state, held = model.state_dict(keep_vars=True), held_tensors(model)
+    dense = [(name, value) for name, value in state.items() if name in held]
+    views = find_views(dict(sorted(dense, key=lambda item: not item[1].requires_grad)))
+    ties = {view: source for view, source in views.items() if held[source].requires_grad or not held[view].requires_grad}
+    # Loading replaces the memory of a tensor outside of the state, so only the same object stays tied to it.
+    first_names = {}
+    for name, tensor in held.items():
+        if name not in state and (source := first_names.setdefault(id(tensor), name)) != name:
+            ties[name] = source
+    return ties
+
+
 def _find_stored_type(tensor, byte_count):
     """The type in which a tensor has that many bytes, or None. A loaded module may have another precision than the trained one."""
     import torch
@@ -68,7 +90,7 @@ def _find_stored_type(tensor, byte_count):
     return {**other_types, tensor.element_size(): tensor.dtype}.get(byte_count / tensor.numel())
 
 
-def _restore_tensor(tensor, stored, is_bytes):
+def _restore_tensor(tensor, stored, *, is_bytes, is_in_state):
     """Gives a tensor the values of a stored one. Returns False, and changes nothing, if their sizes differ."""
     import torch
 
@@ -80,7 +102,11 @@ def _restore_tensor(tensor, stored, is_bytes):
         return False
     if values.shape != tensor.shape:
         return False
-    tensor.data = values  # Unlike a copy in place, this does not count as a change of a base.
+    # A change through `data` does not count as a change of a base.
+    if is_in_state and is_compact(tensor):
+        tensor.data.copy_(values)  # Its views get the values too.
+    else:
+        tensor.data = values
     return True
 
 
@@ -118,7 +144,7 @@ def load_weights(model, weights):
     held = held_tensors(model) if outside_state else {}
     for stored in outside_state:
         name = strip_bytes_suffix(stored, held)
-        if not _restore_tensor(held[name], weights[stored], stored != name):
+        if not _restore_tensor(held[name], weights[stored], is_bytes=stored != name, is_in_state=name in state):
             raise ValueError(f"{name} has another size in the file than in the module: build the one that was trained")
     return model
 
@@ -144,6 +170,7 @@ class TorchState:
         if unknown := sorted(set(kinds) - set(state)):
             raise ValueError(f"kinds names {unknown}, and the model has {sorted(state)}")
         persistent = {id(value) for value in state.values()}
+        ties = _find_ties(model)
         self.base = base_tensors(model, kinds) if has_base else {}
         self._base_versions = {name: tensor.requires_grad_(False)._version for name, tensor in self.base.items()}
         modules = dict(model.named_modules(remove_duplicate=False))
@@ -170,6 +197,28 @@ class TorchState:
         # The name of each drawn tensor in the module, by its name among the weights.
         self.drawn = drawn_finder.find(self._unsaved_tensors(), _fits_float32)
         self.marks.update(dict.fromkeys(self.drawn, DRAWN_MARKS))
+        self._mark_views(ties)
+
+    def _mark_views(self, ties):
+        """Orrery leaves a tensor with `viewOf` out of its weights, unless the training has begun with it."""
+        stored_names = {self.drawn.get(stored, stored): stored for stored in self.marks}
+        # The source of each view, where that source is among the weights.
+        self.views = {view: source for view, source in ties.items() if source in stored_names}
+        for view, source in self.views.items():
+            if (stored := stored_names.get(view)) is not None:
+                self.marks[stored] = {**self.marks[stored], "viewOf": stored_names[source]}
+
+    def copy_model(self):
+        """A copy of the module with the same ties. All copies share the frozen base."""
+        import torch
+
+        copies = {id(tensor): tensor for tensor in self.base.values()}
+        state = self._model.state_dict(keep_vars=True)
+        # The deep copy of a parameter gets memory of its own, whereas those of plain tensors share theirs as before.
+        for tensor in map(state.get, {*self.views, *self.views.values()}):
+            if type(tensor) is torch.nn.Parameter and id(tensor) not in copies:
+                copies[id(tensor)] = torch.nn.Parameter(copy.deepcopy(tensor.data, copies), tensor.requires_grad)
+        return copy.deepcopy(self._model, copies)
 
     def _unsaved_tensors(self):
         """The untrained tensors that are not among the weights, and that a loader must therefore make itself."""
@@ -186,20 +235,20 @@ class TorchState:
 
     def load(self, weights):
         state = self._model.state_dict()
-        if unknown := [name for name in weights if name not in self.marks]:
+        if unknown := [name for name in weights if name not in self.marks and name not in self.views]:
             raise ValueError(f"the training has the tensors {unknown[:5]}, which this model lacks or keeps in its base")
-        federated = [name for name in weights if name not in self.drawn]
+        federated = [name for name in weights if name in self.marks and name not in self.drawn]
         given = {name: tensor_like(state[name], weights[self.marks[name].get("sameAs", name)]) for name in federated}
-        local = {name: copy.deepcopy(value) for name, value in self._first.items() if name not in given}
-        self._model.load_state_dict({**local, **given}, strict=not self.base)
+        local = {name: copy.deepcopy(value) for name, value in self._first.items() if name not in given and name not in self.views}
+        self._model.load_state_dict({**local, **given}, strict=False)
         for name, buffer in self._model.named_buffers():
             # A buffer that has grown is a cache, whose size the module remembers.
             if name in self._transient and buffer.shape == self._transient[name].shape:
                 buffer.data = self._transient[name].clone()
         held = held_tensors(self._model) if self.drawn else {}
         for stored, name in self.drawn.items():
-            if name in held:
-                _restore_tensor(held[name], weights[stored], stored != name)
+            if name in held and stored in weights:
+                _restore_tensor(held[name], weights[stored], is_bytes=stored != name, is_in_state=name in state)
 
     def trained_weights(self, given):
         for name, tensor in self.base.items():

@@ -14,7 +14,7 @@ from .job import Job
 from .predictor import refuse_predictor, split_predictor
 from .table_command import command_inputs, image_inputs
 from .tables import table_inputs
-from .torch_state import held_tensors, load_weights, named_as
+from .torch_state import held_tensors, load_weights, named_as, with_views
 
 HEADER_BYTES_MAX = 100_000_000
 
@@ -46,6 +46,11 @@ def _own_names(weights, names):
     if unknown := sorted(set(stored_names) - set(names)):
         raise ValueError(f"the module lacks {unknown[:5]}: build the one that was trained")
     return stored_names
+
+
+def _saved_names(weights, module):
+    """The names of the tensors of a module that get their values from a file, which has tied ones under one name."""
+    return with_views(module, _own_names(weights, {*module.state_dict(), *held_tensors(module)}))
 
 
 class _UnknownConfig(Mapping):
@@ -161,7 +166,7 @@ class TrainedModel:
         if isinstance(module, Mapping):
             return self._load_into_arrays(module)
         weights = named_as(module.state_dict(), self.weights)
-        saved = _own_names(weights, {*module.state_dict(), *held_tensors(module)})
+        saved = _saved_names(weights, module)
         unset = [name for name, tensor in module.named_parameters() if tensor.requires_grad and name not in saved]
         self._require_complete(unset)
         self._base_check.check_module(module, saved)
@@ -194,7 +199,7 @@ class TrainedModel:
             "columns": self.columns,
             **{key: encoding.get(key) for key in ("predicts", "outputs", "targets")},
         }
-        write_adapter(model, _own_names(self.weights, {*model.state_dict(), *held_tensors(model)}), loadable, description, folder)
+        write_adapter(model, _saved_names(self.weights, model), loadable, description, folder)
         return model
 
     def _describe_data(self):

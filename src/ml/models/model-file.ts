@@ -21,7 +21,7 @@ import { present } from '../../kernel/assert.ts';
 import { allocateBlob } from '../../kernel/storage/shared-bytes.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { baseMarks, baseWords, type Base } from './base.ts';
-import { parameterCount, tensorsOf, type Model } from './models.ts';
+import { parameterCount, tensorsOf, viewsOf, type Model } from './models.ts';
 import { isPackedPredictor, predictorMark, predictorTensorPrefix, unpackPredictor } from './predictor-file.ts';
 import { quotedName, readSafetensors, SafetensorsRefused, type SafetensorsFile } from './safetensors-reader.ts';
 import { writeSafetensors, type Metadata, type NamedTensor } from './safetensors.ts';
@@ -73,6 +73,23 @@ function listDrawnTensors(model: Model, weights: Float32Array): NamedTensor[] {
     .map(({ name, shape, offset, length }) => ({ name, shape, values: weights.subarray(offset, offset + length) }));
 }
 
+/** A file may hold a tied tensor under any of its names, or under several. It gets the name that it has in the model. */
+function withoutViews(model: Model, tensors: readonly NamedTensor[]): NamedTensor[] {
+  const byName = new Map(tensors.map((tensor) => [tensor.name, tensor]));
+  for (const { name, sameAs } of viewsOf(model)) {
+    const view = byName.get(name);
+    byName.delete(name);
+    if (view === undefined || sameAs === undefined) continue;
+    const source = byName.get(sameAs) ?? { ...view, name: sameAs };
+    if (source.values.some((value, at) => value !== view.values[at])) {
+      const pair = `${quotedName(name)} and ${quotedName(sameAs)}`;
+      throw new SafetensorsRefused(`${pair} differ, and the model ties them: untie them, or remove one from the file`);
+    }
+    byName.set(sameAs, source);
+  }
+  return [...byName.values()];
+}
+
 /**
  * The parameter vector of a model's file. Throws `SafetensorsRefused` for a file of another model. Files of release
  * 0.4.0 and earlier lack the drawn tensors, which are then taken from `firstWeights`.
@@ -87,12 +104,16 @@ export function parametersOfFile(model: Model, file: Uint8Array, firstWeights?: 
   const drawn = firstWeights === undefined ? [] : listDrawnTensors(model, firstWeights);
   const isPredictorTensor = ({ name }: NamedTensor): boolean =>
     predictorMark in metadata && name.startsWith(predictorTensorPrefix);
-  const modelTensors = tensors.filter((tensor) => !isPredictorTensor(tensor));
-  const tensorsByName = new Map([...drawn, ...modelTensors].map((tensor) => [tensor.name, tensor]));
-  requireSameNames(
-    [...tensorsByName.keys()],
-    tensorsOf(model).map(({ name }) => name),
+  const names = tensorsOf(model).map(({ name }) => name);
+  // No result of PyTorch's batch normalisation depends on this count.
+  const isIdleCount = ({ name }: NamedTensor): boolean =>
+    name.endsWith('.num_batches_tracked') && !names.includes(name);
+  const modelTensors = withoutViews(
+    model,
+    tensors.filter((tensor) => !isPredictorTensor(tensor) && !isIdleCount(tensor)),
   );
+  const tensorsByName = new Map([...drawn, ...modelTensors].map((tensor) => [tensor.name, tensor]));
+  requireSameNames([...tensorsByName.keys()], names);
   const parameters = floatsOfBytes(allocateBlob(4 * parameterCount(model)));
   for (const { name, shape, offset } of tensorsOf(model)) {
     const tensor = present(tensorsByName.get(name), `the tensor ${name}`);

@@ -99,6 +99,8 @@ export const ListedTensor = Schema.Struct({
   wide: Schema.optionalKey(size(1_048_576).check(Schema.isGreaterThan(1))),
   /** The tensor of a trainer to which this one is tied, and whose values it always has. */
   sameAs: Schema.optionalKey(Schema.String),
+  /** The tensor of a trainer in whose memory this one lies, so that a new training leaves this one out of its weights. */
+  viewOf: Schema.optionalKey(Schema.String),
   /** True where a trainer keeps its own values if a request lacks the tensor, so that a model file may lack it too. */
   optional: Schema.optionalKey(Schema.Boolean),
   /** True for a frozen tensor that is among the weights only because it is drawn at random, so no loader could make it. */
@@ -141,6 +143,8 @@ export const ProcessModel = Schema.Struct({
   base: Schema.optionalKey(Base),
   /** Set if the samples are texts. `operations` are then those of a token. */
   readsText: Schema.optionalKey(Schema.Boolean),
+  /** The tensors with `viewOf` that are no part of the weights. A user may still name them. */
+  views: Schema.optionalKey(listed.tensors),
   ...listed,
 });
 export type ProcessModel = typeof ProcessModel.Type;
@@ -264,6 +268,9 @@ export function tensorsOf(model: Model): readonly PlacedTensor[] {
       return placed;
     });
 }
+
+/** The tied tensors of a trainer that its weights hold under another name. */
+export const viewsOf = (model: Model): readonly ListedTensor[] => ('views' in model && model.views) || [];
 
 /** The number of parameters of a model. */
 export function parameterCount(model: Model): number {

@@ -171,7 +171,11 @@ export function applyUpdate(model: Model, before: Float32Array, update: Float32A
 export function faultOfTensors(tensors: readonly ListedTensor[]): string | undefined {
   const wide = tensors.find((tensor) => tensor.wide !== undefined && !isStatistic(tensor));
   if (wide !== undefined) return `"${wide.name}" is wide, which needs the kind statistic or variance`;
-  for (const { name, shape, trainable, kind, sameAs } of tensors) {
+  const sources = new Set(tensors.filter(({ viewOf }) => viewOf === undefined).map(({ name }) => name));
+  for (const { name, shape, trainable, kind, sameAs, viewOf } of tensors) {
+    if (viewOf !== undefined && !sources.has(viewOf)) {
+      return `viewOf of "${name}" must name a tensor that has no viewOf itself`;
+    }
     if (kind !== undefined && trainable === (kind !== 'trained')) {
       return `"${name}" has the kind ${kind} and trainable: ${trainable}; leave trainable out`;
     }

@@ -70,14 +70,18 @@ function addSiteDefaults({ siteDefaults, ...way }: WayWithDefaults): Step {
   );
 }
 
-/** Before edition 7, the stored weights of a model with a base lack the frozen tensors that were drawn at random. */
-function keepDrawnInBase(section: ValueMap, _: DefaultsInput, edition: number): ValueMap {
-  const { model } = section;
+/**
+ * The stored weights of a trainer hold a tied tensor under each of its names. Before edition 7, those of a model with a
+ * base lack the frozen tensors that were drawn at random.
+ */
+function keepListOfWeights(section: ValueMap, _: DefaultsInput, edition: number): ValueMap {
+  const { model, trainer } = section;
+  if (trainer !== undefined) return { ...section, tiedTwice: true };
   return edition < 7 && typeof model === 'string' && isModulePath(model) ? { ...section, drawnInBase: true } : section;
 }
 
 /** The migration of a section that has only the keys of data and model, as a job on the chain does. */
-export const modelMigration: SectionMigration = { rewrite, withDefaults: keepDrawnInBase };
+export const modelMigration: SectionMigration = { rewrite, withDefaults: keepListOfWeights };
 
 /** The migration of the section `training` of federated rounds. */
 export const roundsMigration: SectionMigration = {
@@ -95,7 +99,7 @@ export const roundsMigration: SectionMigration = {
     since(6, withDefaultFigures),
     since(6, withDefaultScore),
     withDefaultTimeouts,
-    keepDrawnInBase,
+    keepListOfWeights,
   ]),
 };
 
@@ -112,7 +116,7 @@ const addLearnerDefaults = (way: WayWithDefaults): Step =>
 /** The migration of a swarm, of gossip averaging, or of FedBuff. */
 export const makeLearnerMigration = (way: WayWithDefaults): SectionMigration => ({
   rewrite,
-  withDefaults: inOrder([addLearnerDefaults(way), keepDrawnInBase]),
+  withDefaults: inOrder([addLearnerDefaults(way), keepListOfWeights]),
 });
 
 /** The migration of the section `training` of a user's own roles, in which the nodes of `role` train. */
@@ -122,6 +126,6 @@ export const makeOwnRolesMigration = (role: string): SectionMigration => ({
     (section, input, edition) =>
       section['dataset'] === 'sites' ? addLearnerDefaults({ key: 'training', role })(section, input, edition) : section,
     since(7, (section) => ({ batches: 'per-tag', ...section })),
-    keepDrawnInBase,
+    keepListOfWeights,
   ]),
 });

@@ -119,7 +119,7 @@ export const others: Readonly<Record<string, string>> = {
     channels imageSize colour sites.shape sites.scaling sites.vocabulary`,
   'a deployed site ignores or declines them': 'dataset sites.folder saveEvery trainerAnswers',
   "they name or configure the owner's own code": `trainer trainerConfig trainerTimeout trainerProcesses strategies
-    drawnInBase`,
+    drawnInBase tiedTwice`,
   'they are weights, against which only differential privacy protects': 'start resume',
   'only aggregators apply them': `aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations
     preAggregate bucketSize dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions serverRate

@@ -64,7 +64,8 @@ class Training:
             patch.setattr(drawn, "_run_probe", lambda _head: digests)
             patch.setattr(channel, "is_serving", True)
             reply, parts = self.server.answer({**self.head, "call": "initialize"}, {})
-        self.tensors, self.weights = reply["tensors"], np.concatenate([*map(np.array, parts)])
+        travelling = [(tensor, np.array(part)) for tensor, part in zip(reply["tensors"], parts) if "viewOf" not in tensor]
+        self.tensors, self.weights = [tensor for tensor, _ in travelling], np.concatenate([part for _, part in travelling])
 
     def call(self, call, **settings):
         head = {**self.head, "call": call, "tensors": self.tensors, **settings}

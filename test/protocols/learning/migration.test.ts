@@ -55,6 +55,7 @@ function respell(recordedValues: ValueMap, edition: number): ValueMap {
     ...Object.fromEntries(Object.entries(values).filter(([, value]) => value !== '(absent)')),
     ...(result === 'brief' && { siteMetrics: 'local' }),
     ...(values['model'] === 'net.ts' && edition < 7 && { drawnInBase: true }),
+    ...('trainer' in values && { tiedTwice: true }),
   };
 }
 

@@ -52,6 +52,9 @@ export const learningOptionFields = {
       'Only in stored scenarios, whose weights lack the frozen tensors that were drawn at random. Do not write it.',
     ),
   ),
+  tiedTwice: Schema.optionalKey(Schema.Literal(true)).annotateKey(
+    about('Only in stored scenarios, whose weights hold a tied tensor under each of its names. Do not write it.'),
+  ),
   rate: withDefault(Schema.Union([numberBetween(0, 1_000), Schema.Literal('auto')]), 'auto').annotateKey(
     about('Learning rate; auto is 0.001 with Adam, else 0.01 for mse, 0.03 for the cnn and layers, 0.1 for others.'),
   ),

@@ -12,7 +12,7 @@ import { TaskRefused } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { mayMean } from '../../../kernel/text/misspelt.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
-import { parameterCount, tensorsOf, type Model } from '../../../ml/models/models.ts';
+import { parameterCount, tensorsOf, viewsOf, type ListedTensor, type Model } from '../../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { readsRound, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
@@ -195,6 +195,8 @@ function optionsOf(
   );
 }
 
+const sourceOf = ({ name, sameAs, viewOf }: ListedTensor): string => viewOf ?? sameAs ?? name;
+
 /** Names of the tensors that the scenario or the strategy makes personal. */
 function personalOf(
   name: string,
@@ -202,7 +204,9 @@ function personalOf(
   layers: readonly string[],
   model: Model,
 ): readonly string[] {
-  const tensors = strategyTensorsOf(model);
+  // Tied tensors are one, under whichever name it is chosen.
+  const whole = model.name === 'process' ? { ...model, tensors: [...model.tensors, ...viewsOf(model)] } : model;
+  const tensors = strategyTensorsOf(whole);
   const names = tensors.map((tensor) => tensor.name);
   const isIn = (tensor: string, layer: string): boolean => tensor === layer || tensor.startsWith(`${layer}.`);
   const unknown = layers.find((layer) => !names.some((tensor) => isIn(tensor, layer)));
@@ -213,12 +217,11 @@ function personalOf(
   const chosen = inFileOf(name, () =>
     tensors.map((tensor) => guarded(`strategy ${name}: personal`, () => definition.personal?.(tensor))),
   );
-  // Tied tensors are one, under whichever name it is chosen.
-  const sources = tensorsOf(model).map((tensor) => tensor.sameAs ?? tensor.name);
+  const sources = tensorsOf(whole).map(sourceOf);
   const kept = new Set(
     sources.filter((_, place) => chosen[place] || layers.some((layer) => isIn(names[place]!, layer))),
   );
-  const personal = names.filter((_, place) => kept.has(sources[place]!));
+  const personal = tensorsOf(model).flatMap((tensor) => (kept.has(sourceOf(tensor)) ? [tensor.name] : []));
   if (definition.personal === undefined || personal.length > 0) return personal;
   const remedy = 'add such a layer (for fedbn, a normalisation), or name layers under training.personal';
   throw new SectionRefused(`strategy ${name} finds no layer to keep personal among ${names.join(', ')}: ${remedy}`, [

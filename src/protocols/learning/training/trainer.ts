@@ -73,7 +73,12 @@ export const trainerOptionFields = {
 
 export const simulatedTrainerKeys = { trainerAnswers: 'live nodes keep no answers of their trainers' };
 
-type Origin = { readonly start: string; readonly resume?: string; readonly trainerConfig?: typeof TrainerConfig.Type };
+type Origin = {
+  readonly start: string;
+  readonly resume?: string;
+  readonly tiedTwice?: true;
+  readonly trainerConfig?: typeof TrainerConfig.Type;
+};
 
 type RawTrainerOptions = Schema.Struct<typeof trainerOptionFields>['Type'] &
   RawSiteOptions &
@@ -97,11 +102,11 @@ function adviceOnKinds({ privacy }: RawTrainerOptions, tensors: unknown): readon
 const travellingWeightsMax = 1_000_000;
 
 const countWeights = (tensors: ProcessModel['tensors']): number =>
-  tensors.reduce((sum, { shape }) => sum + sizeOf(shape), 0);
+  tensors.reduce((sum, { shape, viewOf }) => sum + (viewOf === undefined ? sizeOf(shape) : 0), 0);
 
 function adviceOnDrawn(tensors: unknown): readonly string[] {
   if (!Schema.is(ProcessModel.fields.tensors)(tensors)) return [];
-  const drawn = tensors.filter((tensor) => tensor.drawn === true);
+  const drawn = tensors.filter((tensor) => tensor.drawn === true && tensor.viewOf === undefined);
   const weights = countWeights(drawn);
   if (weights < travellingWeightsMax) return [];
   const names = fewOf(drawn.map(({ name }) => name));
@@ -257,7 +262,11 @@ export function modelOfTrainer(
   if (origin !== undefined && !('statistics' in origin)) refuseWithoutNoise(reply, origin.privacy);
   try {
     const earlier = origin && earlierTensors(origin, files);
-    const first = initializedModel(reply, data, earlier && new Set(Object.keys(earlier)), origin?.resume !== undefined);
+    const first = initializedModel(reply, data, {
+      earlier: earlier && new Set(Object.keys(earlier)),
+      isResumed: origin?.resume !== undefined,
+      isTiedTwice: origin?.tiedTwice === true,
+    });
     const config = origin?.trainerConfig;
     return config === undefined ? first : { ...first, model: { ...first.model, config } };
   } catch (error) {

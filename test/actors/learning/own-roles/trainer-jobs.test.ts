@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { Schema } from 'orrery';
 import { deliver, job, Tensors, train, Vector } from 'orrery/ml';
 import { expect, test } from 'vitest';
-import { capturePrinted } from '../../../support/printed.ts';
 import { needs, python } from '../../../support/python.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
@@ -87,11 +86,11 @@ test('a scenario without a trainer is refused', async () => {
   await expect(started).rejects.toThrow('is a function of the trainer: name the program that serves it');
 });
 
-test('a trainer that counts other rows than it was dealt is told that its count has no effect (needs NumPy)', async (context) => {
+test('a trainer that counts other rows than it was dealt is refused (needs NumPy)', async (context) => {
   needs(context, 'numpy');
-  const readPrinted = capturePrinted();
   const start = (node) => train(node, { round: 1, weights: first(node) });
   const { events } = await runOwnJobs({ jobs: [], start }, words);
-  expect(events).toMatchObject([{ type: 'trained', samples: 168 }]);
-  expect(readPrinted()).toMatch('the trainer counts 900 samples where Orrery has given it 168 rows');
+  expect(events).toMatchObject([
+    { type: 'jobFailed', reason: expect.stringContaining('reported 900 samples, and was given 168 rows') },
+  ]);
 });
