@@ -27,17 +27,17 @@ class TiedProject extends TrainerProject {
 
   async train(out: string, ...words: string[]): Promise<string[]> {
     const { stdout, stderr } = await this.orrery('run', 'small.yaml', '--out', out, '--no-report', ...words);
-    expect(stdout, stderr).toContain('verdict=pass');
+    if (!stdout.includes('verdict=pass')) throw new Error(stdout + stderr);
     return Object.keys(tensorsIn(readFileSync(join(this.folder, out, 'model.safetensors'))));
   }
+}
 
-  /** Compares the model in each folder with a plain loop of so many steps. */
-  expectPlain(stepsByFolder: Record<string, number>): void {
-    const words = Object.entries(stepsByFolder).map(([folder, steps]) => `${folder}/model.safetensors:${steps}`);
-    const env = { ...process.env, PYTHONPATH: join(repositoryRoot, 'sdk/python') };
-    const printed = execFileSync(python, ['-B', 'compare.py', ...words], { cwd: this.folder, env, encoding: 'utf8' });
-    expect(JSON.parse(printed)).toEqual(words.map(() => expect.closeTo(0, 4)));
-  }
+/** Compares the model in each folder with a plain loop of so many steps. */
+function expectPlain(project: TiedProject, stepsByFolder: Record<string, number>): void {
+  const words = Object.entries(stepsByFolder).map(([folder, steps]) => `${folder}/model.safetensors:${steps}`);
+  const env = { ...process.env, PYTHONPATH: join(repositoryRoot, 'sdk/python') };
+  const printed = execFileSync(python, ['-B', 'compare.py', ...words], { cwd: project.folder, env, encoding: 'utf8' });
+  expect(JSON.parse(printed)).toEqual(words.map(() => expect.closeTo(0, 4)));
 }
 
 test('a training has each tensor once, and one of 0.5.0 goes on with all names (needs PyTorch)', async () => {
@@ -46,7 +46,7 @@ test('a training has each tensor once, and one of 0.5.0 goes on with all names (
   expect(await project.train('started', '--set', 'training.start=earlier/model.safetensors')).toEqual(sourceNames);
   const resumed = await project.train('resumed', '--resume', 'earlier', '--set', 'training.rounds=3');
   expect(resumed).toEqual(expect.arrayContaining(['again.0.weight', 'row', 'same.weight', 'turned.weight']));
-  project.expectPlain({ new: 2, earlier: 2, started: 4, resumed: 3 });
+  expectPlain(project, { new: 2, earlier: 2, started: 4, resumed: 3 });
 });
 
 test('a Flower client gets a tied array under each key, which travels once (needs PyTorch and flwr)', async (context) => {
@@ -56,7 +56,7 @@ test('a Flower client gets a tied array under each key, which travels once (need
   // Flower's code gets arrays, so only those with the same shape and order of values can stand for each other.
   const names = [...sourceNames, 'block.1.num_batches_tracked', 'row', 'turned.weight'];
   expect(await project.train('run')).toEqual(names.toSorted());
-  project.expectPlain({ run: 2 });
+  expectPlain(project, { run: 2 });
 });
 
 test('a job returns a tied module or its state, and normalises one row as in evaluation (needs PyTorch)', async () => {
@@ -79,5 +79,5 @@ test('a job returns a tied module or its state, and normalises one row as in eva
   const { modelFile } = run.execution.outcome;
   expect(Object.keys(tensorsIn(modelFile))).toEqual(sourceNames);
   writeFileSync(join(project.folder, 'model.safetensors'), modelFile);
-  project.expectPlain({ '.': 2 });
+  expectPlain(project, { '.': 2 });
 });

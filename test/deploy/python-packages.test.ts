@@ -29,11 +29,11 @@ function listImports(files: readonly string[]): Set<string> {
 test('each template lists all that it imports (needs NumPy)', () => {
   const builtIn = execFileSync(python, ['-c', 'import sys; print(*sys.stdlib_module_names)'], { encoding: 'utf8' });
   // Only a prediction for a Parquet file imports PyArrow, and no node makes one.
-  const needless = [...builtIn.split(/\s/u), 'pyarrow'];
+  const needless = new Set([...builtIn.split(/\s/u), 'pyarrow']);
   const templates = Map.groupBy(globSync(join(repositoryRoot, 'assets/templates/*/**/*.py')), dirname);
   expect(templates.size).toBeGreaterThan(0);
   for (const [folder, files] of templates) {
-    const imported = [...listImports(files)].filter((name) => !needless.includes(name));
+    const imported = [...listImports(files)].filter((name) => !needless.has(name));
     const listed = readFileSync(join(folder, 'requirements.txt'), 'utf8').match(/^\w+/gmu)!;
     expect(listed.toSorted()).toEqual(imported.toSorted());
   }
