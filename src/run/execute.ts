@@ -33,6 +33,7 @@ import { prepare, type Prepared, type Supplies } from '../scenario/prepare.ts';
 import { listFinalReads, loadJudges } from '../scenario/properties/ready-properties.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { startSeedOf, taskLimitOf, type ResolvedScenario } from '../scenario/resolved.ts';
+import { fitVirtualTime } from '../scenario/run-limits.ts';
 import { hasAttacker } from '../simulator/faults/attackers.ts';
 import { CachingSigner } from '../simulator/node/signing.ts';
 import { decodeRecording, recordingName, type Recording } from '../simulator/playback/recording.ts';
@@ -152,7 +153,8 @@ export function worldOptionsOf(
 ): Omit<SimWorldOptions, 'runner' | 'blobs' | 'signer' | 'watcher'> {
   const { seed, warm, salt, faults, reseed, buggify, virtualTimeMaxUs, eventsMax, stalledAfterUs } = scenario;
   const { disk } = scenario.weather;
-  const bytesMax = diskBytesFor(disk.bytesMax, largestBlobBytesIn(pinned));
+  const largestBlobBytes = largestBlobBytesIn(pinned);
+  const bytesMax = diskBytesFor(disk.bytesMax, largestBlobBytes);
   return {
     seed: startSeedOf(scenario),
     branch: warm === undefined ? undefined : { atUs: warm.untilUs, seed },
@@ -162,7 +164,7 @@ export function worldOptionsOf(
     healAtUs: scenario.calls?.ending?.healAtUs,
     reseed,
     buggify,
-    virtualTimeMaxUs,
+    virtualTimeMaxUs: fitVirtualTime(virtualTimeMaxUs, largestBlobBytes),
     eventsMax,
     taskLimit: taskLimitOf(scenario),
     stalledAfterUs,

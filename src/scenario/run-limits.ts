@@ -24,6 +24,15 @@ export function resolveVirtualTime(words: ScenarioWords, report: ReportProblem):
   return us;
 }
 
+/** The default end of a run comes an hour later for each so many bytes of its largest model or data set. */
+const bytesPerFurtherHour = 16 * 1024 * 1024;
+
+/** Moves the default end of a run, so that a training on millions of rows can finish on simulated devices. */
+export function fitVirtualTime(us: Micros, largestBlobBytes: number): Micros {
+  if (us !== virtualTimeDefaultUs) return us;
+  return Math.min(limits.virtualTimeUsMax, us * (1 + Math.floor(largestBlobBytes / bytesPerFurtherHour)));
+}
+
 /** The time without progress that makes a run `stalled`; null if time alone never does. */
 export function resolveStalledAfter(
   words: ScenarioWords,

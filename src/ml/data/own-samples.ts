@@ -183,11 +183,14 @@ function splitByPersons(samples: OwnSamples, { column, count, ofRows }: SamplePe
   const rowsOfClients = [...Map.groupBy(clients.keys(), (row) => clients[row]).values()];
   const clientsArePersons = rowsOfClients.every((rows) => rows.every((row) => ofRows[row] === ofRows[rows[0]!]));
   const needsOf = (person: number): (number | string)[] =>
-    groups[person]!.flatMap((row) => (clientsArePersons ? [labels[row]!] : [labels[row]!, clients[row]!]));
+    clientsArePersons
+      ? groups[person]!.map((row) => labels[row]!)
+      : groups[person]!.flatMap((row) => [labels[row]!, clients[row]!]);
 
   const train = [...drawn.train];
   const test: number[] = [];
-  const served = new Set(train.flatMap(needsOf));
+  const served = new Set<number | string>();
+  for (const person of train) for (const need of needsOf(person)) served.add(need);
   for (const person of drawn.test) {
     const needs = needsOf(person);
     (needs.every((need) => served.has(need)) ? test : train).push(person);

@@ -45,8 +45,9 @@ export const firstWeightsTask = defineLearningTask({
       return { weights: start };
     }
     const parameters = parameterCount(model);
-    if (parameters > drawnWeightsMax)
+    if (parameters > drawnWeightsMax) {
       throw new TaskRefused(`${parameters} parameters are more than ${drawnWeightsMax}`);
+    }
     return { weights: context.write(bytesOfFloats(firstWeights(model, seed))) };
   },
 });

@@ -50,7 +50,7 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
       );
     } catch (error) {
       if (error instanceof DatasetRefused) throw error;
-      throw new DatasetRefused(name, `${quoted(member)} is damaged, or larger than 1 GiB when unpacked`);
+      throw new DatasetRefused(name, `${quoted(member)} is damaged, or larger than 2 GiB when unpacked`);
     }
   };
   const members = new Map<string, () => Uint8Array>();

@@ -174,7 +174,8 @@ export class NamedColumns {
 
     for (const { line, fields } of file.records()) {
       this.#addRow(file, line);
-      for (const [at, builder] of this.#builders.entries()) {
+      for (let at = 0; at < order.length; at += 1) {
+        const builder = this.#builders[at]!;
         const cell = fields[order[at]!] ?? '';
         const { as, scale } = this.#wanted[at]!;
         let mark = isKey[at] ? 'point' : decimal;
