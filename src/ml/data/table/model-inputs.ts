@@ -24,6 +24,7 @@ import {
 import { isText, openTableFile, type TableFile } from './table-file.ts';
 import { durationUnitOf } from './typed-cells.ts';
 import { textOfCell } from './typed-table.ts';
+import { withUsedColumns } from './used-columns.ts';
 import { isMissing, quoted, type Decimal } from './values.ts';
 
 export interface InputOptions {
@@ -220,8 +221,9 @@ export function readModelInputs(
   }));
   const names = wanted.map(({ name }) => name);
   const knownTexts = [...names, ...features.flatMap(({ texts }) => texts), ...encoding.outputs];
-  const opened = files
-    .map((source) => openByName({ ...source, knownTexts }, names[0]!, gunzip))
+  const sources = files.map((file) => ({ ...file, knownTexts }));
+  const opened = withUsedColumns(sources, { named: [...names, ...options.keep], usesOthers: false }, gunzip)
+    .map((source) => openByName(source, names[0]!, gunzip))
     .map((file) => ({ file, order: placesIn(file, names, encoding.siteColumn), kept: placesIn(file, options.keep) }));
 
   const read = new NamedColumns(wanted);

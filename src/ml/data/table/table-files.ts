@@ -4,6 +4,7 @@
  */
 import { DatasetRefused } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
+import type { OwnOptions } from '../own-options.ts';
 import type { DataFile } from '../own-samples.ts';
 import { TableCells, type Spelling } from './cells.ts';
 import { columnsNamed } from './columns.ts';
@@ -18,6 +19,7 @@ import { isText, openTableFile, type TableFile, type TextFile } from './table-fi
 import type { TableText } from './text.ts';
 import { categoryReader, durationUnitOf, numberReader, type CellReader } from './typed-cells.ts';
 import type { TypedColumn } from './typed-table.ts';
+import { withUsedColumns, type ColumnUse } from './used-columns.ts';
 import { quoted, visibleText, type Decimal } from './values.ts';
 
 export interface ReadTable {
@@ -147,13 +149,16 @@ function typedUseOf(
   }
   if (uses.texts.includes(at)) return asCategories;
   if (uses.outputs.includes(at)) return asNumbers;
+  const whyUnused = parts.find((column) => column.whyUnused !== undefined)?.whyUnused;
+  if (whyUnused !== undefined) return skipped(whyUnused);
   if (model !== undefined && !hasNames) return asNumbers;
   if (model === undefined && parts.some((column) => column.isIndex === true)) {
     return skipped('it is the index of the DataFrame');
   }
   if (hasNames && parts.some(({ period }) => period !== undefined)) return asCategories;
   if (has('time')) return skipped('it holds dates or times');
-  return (has('category') || has('truth')) && options.features !== 'tokens' ? asCategories : asNumbers;
+  const hasTexts = parts.some(({ type, isMostlyNumbers }) => type === 'category' && (hasNames || !isMostlyNumbers));
+  return (hasTexts || has('truth')) && options.features !== 'tokens' ? asCategories : asNumbers;
 }
 
 function partsAt(at: number, files: readonly MatchedFile[]): TypedColumn[] {
@@ -208,11 +213,25 @@ function openFirstFile(file: DataFile, { label, text, predict, isDecoded }: Tabl
   );
 }
 
+function columnUseOf(options: OwnOptions): ColumnUse {
+  const { label, text, predict, partitionBy, person, categories, verbatim, ignore = [] } = options;
+  const declared = Object.keys(options.consentColumns ?? {});
+  const named = [label, text, partitionBy, categories, verbatim, declared, person === noPersonColumn ? [] : person];
+  const ofModel = (options.modelColumns ?? []).map(([column]) => column);
+  return {
+    named: [...named.flatMap((names) => names ?? []), ...ofModel],
+    guessed: label === undefined && predict !== 'text' ? labelNames : [],
+    ignored: ignore,
+    usesOthers: text === undefined,
+  };
+}
+
 /** Throws `DatasetRefused`. */
-export function readTable(name: string, given: readonly DataFile[], options: TableOptions, gunzip: Gunzip): ReadTable {
+export function readTable(name: string, given: readonly DataFile[], options: OwnOptions, gunzip: Gunzip): ReadTable {
   const { isDecoded } = options;
   const ofModel = options.modelColumns?.flatMap(([column, { texts }]) => [column, ...texts]) ?? [];
-  const files = given.map((file) => ({ ...file, textColumns: options.text, knownTexts: ofModel }));
+  const sources = given.map((file) => ({ ...file, textColumns: options.text, knownTexts: ofModel }));
+  const files = withUsedColumns(sources, columnUseOf(options), gunzip);
   const first = openFirstFile(files[0]!, options, gunzip);
   const { layout } = first;
   // A small file has too few words to tell its encoding, so it is read as the first file spells them.

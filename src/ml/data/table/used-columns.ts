@@ -16,8 +16,10 @@ export interface ColumnUse {
   readonly named: readonly string[];
   /** Columns that are read if the table has them, such as the usual names of a label. */
   readonly guessed?: readonly string[];
-  /** The columns, objects and lists that are left out, or all that are not named. */
-  readonly ignored: readonly string[] | 'others';
+  /** The columns, objects and lists that are left out. */
+  readonly ignored?: readonly string[];
+  /** Whether all other columns are features. */
+  readonly usesOthers: boolean;
 }
 
 /** If a named column is missing, this many others stay, so that the refusal can list them. */
@@ -59,10 +61,9 @@ export function withUsedColumns(files: readonly TableSource[], use: ColumnUse, g
   const guessed = (use.guessed ?? []).map(folded);
   const required = use.named.map(folded);
   const named = new Set([...required, ...guessed]);
-  const ignoresOthers = use.ignored === 'others';
-  const ignored = new Set(ignoresOthers ? [] : use.ignored.map(folded));
+  const ignored = new Set(use.ignored?.map(folded));
   const isIgnored = (name: string): boolean =>
-    ignoresOthers || ignored.has(name) || (ignored.size > 0 && parentsOf(name).some((parent) => ignored.has(parent)));
+    !use.usesOthers || ignored.has(name) || (ignored.size > 0 && parentsOf(name).some((parent) => ignored.has(parent)));
   const tables = files.map((file) => {
     const table = readTypedTable(file, gunzip);
     return table && withUsedItems(table, named, isIgnored);
@@ -82,16 +83,16 @@ export function withUsedColumns(files: readonly TableSource[], use: ColumnUse, g
     const present = new Set([...namesIn(table.columns), ...[...(file.keys?.keys() ?? [])].map(folded)]);
     const isPresent = (name: string): boolean => present.has(name);
     const isComplete = required.every(isPresent) && (guessed.length === 0 || guessed.some(isPresent));
-    const listed = isComplete ? 0 : listedColumnsMax;
+    const listed = isComplete || use.usesOthers ? 0 : listedColumnsMax;
     const columns = table.columns
       .filter(({ name }, place) => place < listed || kept.has(folded(name)))
       .map((column) => (isUsed(folded(column.name)) ? column : { ...column, whyUnused: 'as asked' }));
 
-    if (!ignoresOthers) refuseSparseColumns(file.name, { rows: table.rows, columns });
+    if (use.usesOthers) refuseSparseColumns(file.name, { rows: table.rows, columns });
 
     // An ignored object or list is one empty column, so that its name is found.
     const parents = new Set(ignored.size === 0 ? [] : [...present].flatMap(parentsOf));
-    const wholes = (ignoresOthers ? [] : use.ignored)
+    const wholes = (use.ignored ?? [])
       .filter((name) => !isPresent(folded(name)) && parents.has(folded(name)))
       .map((name): TypedColumn => ({ name, type: 'number', cellAt: () => null }));
     return { ...file, table: { rows: table.rows, columns: [...wholes, ...columns] } };
