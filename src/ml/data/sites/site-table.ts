@@ -9,8 +9,9 @@ import { isNamedForPersons } from '../persons/person-column.ts';
 import { columnNamed } from '../table/layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from '../table/named-columns.ts';
 import type { TableOptions } from '../table/reading.ts';
-import { isText, namesJson, openTableFile, type TableFile, type TableSource } from '../table/table-file.ts';
-import { textOfCell } from '../table/typed-table.ts';
+import { isText, namesJson, openTableFile, readTypedTable, type TableFile, type TableSource } from '../table/table-file.ts';
+import { textOfCell, type TypedColumn } from '../table/typed-table.ts';
+import { withUsedColumns } from '../table/used-columns.ts';
 import { visibleText } from '../table/values.ts';
 import { SiteRefused } from './site-refused.ts';
 
@@ -40,7 +41,7 @@ export interface SiteTableOptions extends TableOptions {
 export interface SiteTable {
   /** The name of the first file. */
   readonly name: string;
-  /** The names of the columns of all files, each in its first spelling. */
+  /** The names of the columns of all files, each in its first spelling. Typed columns that are not needed are absent. */
   readonly header: readonly string[];
   readonly rows: number;
   /** The first row of the test files; undefined where there are none. */
@@ -75,8 +76,21 @@ function withOneSpelling({ categories, values }: ColumnValues, known: WantedColu
   return { categories: [...places.keys()], values: isMerged ? values.map((at) => merged[at] ?? Number.NaN) : values };
 }
 
+/** Finds the columns in which a row may have a value, in their order, without visiting the rare keys of other rows. */
+function indexColumnsByRow(columns: readonly TypedColumn[]): (row: number) => TypedColumn[] {
+  const usual = [...columns.keys()].filter((place) => columns[place]!.filledRows === undefined);
+  const rareCells = columns.flatMap(({ filledRows = [] }, place) => filledRows.map((row) => ({ row, place })));
+  const rareByRow = Map.groupBy(rareCells, ({ row }) => row);
+  return (row) => {
+    const places = [...usual, ...(rareByRow.get(row) ?? []).map(({ place }) => place)];
+    return places.sort((a, b) => a - b).map((place) => columns[place]!);
+  };
+}
+
 function hashRowsOf(source: TableSource, gunzip: Gunzip): number[] {
-  const file = openTableFile(source, null, gunzip);
+  // Lists stay whole, because the other rows decide whether their items are columns.
+  const table = readTypedTable(source, gunzip);
+  const file = openTableFile(table ? { ...source, table, declaredColumns: undefined } : source, null, gunzip);
   const hash = new ShortHash();
   const hashOf = (cells: readonly unknown[]): number => hash.begin().text(JSON.stringify(cells)).end();
   if (isText(file)) return Array.from(file.records(), ({ fields }) => hashOf(fields.map(visibleText)));
@@ -86,8 +100,9 @@ function hashRowsOf(source: TableSource, gunzip: Gunzip): number[] {
 
   // In JSON Lines, one row can add a column, or change the order or the types of the columns. No other hash may change.
   const columns = file.columns.toSorted((a, b) => compareText(a.name, b.name));
+  const columnsAt = indexColumnsByRow(columns);
   const filledCellsAt = (row: number): string[] =>
-    columns.flatMap((column) => {
+    columnsAt(row).flatMap((column) => {
       const cell = column.cellAt(row);
       return cell === null ? [] : [column.name, textOfCell(cell, column)];
     });
@@ -153,7 +168,9 @@ export function readSiteTable(
   const { personColumn, isPrivate } = options;
   const names = wanted.map(({ name }) => name);
   const declaredTexts = [...names, ...wanted.flatMap(({ categories = [] }) => categories)];
-  const files = given.map((file) => ({ ...file, textColumns, isPrivate, declaredTexts, declaredColumns: names }));
+  const sources = given.map((file) => ({ ...file, textColumns, isPrivate, declaredTexts, declaredColumns: names }));
+  const named = [...names, ...[personColumn ?? []].flat(), ...Object.keys(options.consentColumns ?? {})];
+  const files = withUsedColumns(sources, { named, usesOthers: false }, gunzip);
   const first = openTableFile(files[0]!, null, gunzip);
   const places = requireColumns(first.name, first.layout.columns, names);
   const [personPlace] = requireColumns(
@@ -212,6 +229,6 @@ export function readSiteTable(
       ...columns[firstOfConsent + at]!,
     })),
     placeOf: (row) => read.placeOf(row),
-    hashRows: () => files.flatMap((file) => hashRowsOf(file, gunzip)),
+    hashRows: () => sources.flatMap((file) => hashRowsOf(file, gunzip)),
   };
 }

@@ -6,6 +6,7 @@ import { DatasetRefused } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import type { OwnOptions } from '../own-options.ts';
 import type { DataFile } from '../own-samples.ts';
+import { namedPersonColumn } from '../sites/site-policy.ts';
 import { TableCells, type Spelling } from './cells.ts';
 import { columnsNamed } from './columns.ts';
 import { commonDecimal, isUnclear } from './decimal-marks.ts';
@@ -214,9 +215,9 @@ function openFirstFile(file: DataFile, { label, text, predict, isDecoded }: Tabl
 }
 
 function columnUseOf(options: OwnOptions): ColumnUse {
-  const { label, text, predict, partitionBy, person, categories, verbatim, ignore = [] } = options;
+  const { label, text, predict, partitionBy, categories, verbatim, ignore = [] } = options;
   const declared = Object.keys(options.consentColumns ?? {});
-  const named = [label, text, partitionBy, categories, verbatim, declared, person === noPersonColumn ? [] : person];
+  const named = [label, text, partitionBy, categories, verbatim, declared, namedPersonColumn(options)];
   const ofModel = (options.modelColumns ?? []).map(([column]) => column);
   return {
     named: [...named.flatMap((names) => names ?? []), ...ofModel],
