@@ -73,6 +73,20 @@ export function samplesUnitFor(samples: number): number {
   return unit;
 }
 
+/** Whether the rounding of a sum would move an update by more than half of its norm. */
+export function isLostInSum({ delta, samples }: Omit<WeightedUpdate, 'worker'>, samplesUnit: number): boolean {
+  const factor = (scale * samples) / samplesUnit;
+  let squares = 0;
+  let squaredErrors = 0;
+  for (let index = 0; index < delta.length; index += 1) {
+    const exact = delta[index]! * factor;
+    const error = Math.round(exact) - exact;
+    squares += exact * exact;
+    squaredErrors += error * error;
+  }
+  return 4 * squaredErrors > squares;
+}
+
 function addedSamples(a: number, b: number, samplesUnit: number = 1): number {
   const limit = mergedSamplesMax * samplesUnit;
   if (a + b >= limit) throw new UpdateRefused(`${a + b} samples in one merge are not below ${limit}`);

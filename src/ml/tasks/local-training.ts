@@ -17,7 +17,7 @@ import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
 import { encodeDataset, featuresPerSample, selectSamples, type Dataset, type Labels } from '../data/dataset.ts';
 import { groupRowsByPerson, rowsOfGroups, type Split } from '../data/splits.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
-import { coordinateMax, firstUnmergeable, isMergeable, wideMax } from '../merging/merge.ts';
+import { coordinateMax, firstUnmergeable, isLostInSum, isMergeable, wideMax } from '../merging/merge.ts';
 import { tensorsOf, type Model } from '../models/models.ts';
 import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
 import {
@@ -27,6 +27,7 @@ import {
   untrainedTensorsOf,
   wideTensorsOf,
 } from '../models/tensor-kinds.ts';
+import { withoutRanges } from '../rules/untrained-tensors.ts';
 import { Answer } from '../strategies/checks.ts';
 import type { BeforeTraining } from '../strategies/definition.ts';
 import type { Hyperparameters } from '../strategies/schedules.ts';
@@ -43,7 +44,7 @@ import { permutation, streamOf } from '../streams.ts';
 import { withNote } from '../training/attachments.ts';
 import { kernelsRunHere } from '../training/kernel-memory.ts';
 import { momentsOf, type OptimizerOptions } from '../training/optimizer.ts';
-import { divergedWords } from '../training/public-failures.ts';
+import { divergedWords, vanishingUpdate } from '../training/public-failures.ts';
 import type { TrainerReport } from '../training/trainer-reports.ts';
 import {
   sampleOrder,
@@ -348,12 +349,17 @@ function makeResult(
   context: TaskContext,
 ): TrainResult {
   const begun = { ...given, samples: given.data === null ? (trained.samples ?? given.samples) : given.samples };
-  const { strategy, measure } = input;
+  const { strategy, measure, samplesUnit } = input;
   const { loss, steps, accuracy, lossRms, carried } = trained;
   const keptByTrainer = trained.attached?.['kept'];
+  const change = (): Float32Array => trained.update ?? changeSince(input, begun.weights, trained.weights);
+  if (samplesUnit !== undefined) {
+    const delta = withoutRanges(change(), untrainedTensorsOf(input.model));
+    if (isLostInSum({ delta, samples: begun.samples }, samplesUnit)) throw new TaskRefused(vanishingUpdate);
+  }
   const sent: Pick<TrainResult, 'update' | 'kept'> =
     strategy === undefined
-      ? writeUpdate(input, trained.update ?? changeSince(input, begun.weights, trained.weights), context)
+      ? writeUpdate(input, change(), context)
       : updateByStrategy(strategy, input, begun, trained, context);
   const optimizerState =
     carried === undefined ? null : { moments: writeVectors(carried.moments, context), steps: carried.steps };

@@ -92,6 +92,8 @@ export const TrainInput = Schema.Struct({
   workerMomentum: Schema.optionalKey(WorkerMomentum),
   /** Set for an attacker that holds no data. Nothing is trained: the update is 0, and weighs this many samples. */
   claimedSamples: Schema.optionalKey(Samples),
+  /** If present, an update is refused if most of it would be lost to rounding in a sum with this unit. */
+  samplesUnit: Schema.optionalKey(integer(1, samplesUnitMax)),
   /** Flipped labels are an attack: see attacks/flipped-labels.ts. */
   labels: Schema.optionalKey(Schema.Literals(['given', 'flipped'])),
   backdoor: Schema.optionalKey(Backdoor),

@@ -20,6 +20,11 @@ export const dpSgdFailures = {
 /** Begins the reason of a training whose result is not finite, or too large. */
 export const divergedWords = 'training diverged';
 
+/** The whole reason of a training whose update is lost in a sum. */
+export const vanishingUpdate =
+  'the update is so small that the sum of the sites would lose most of it to rounding: raise the learning rate, ' +
+  'or lower training.sites.samplesMax towards the rows of the largest site';
+
 /** Mistakes of a trainer that do not depend on its rows. In a reason, each follows the name of the trainer. */
 export const trainerMistakes = {
   wrongAnswer: 'gave a wrong answer',
@@ -41,8 +46,8 @@ export const nameTrainer = (worker: NodeId, round: number): string => `the train
 
 /** The text that others may be told in place of `reason`. `trainer` is the result of `nameTrainer` for this training. */
 export function describePublicly(reason: string, trainer = 'the trainer'): string {
-  const dpSgdFailure = Object.values(dpSgdFailures).find((text) => text === reason);
-  if (dpSgdFailure !== undefined) return dpSgdFailure;
+  const wholeReason = [...Object.values(dpSgdFailures), vanishingUpdate].find((text) => text === reason);
+  if (wholeReason !== undefined) return wholeReason;
   if (reason.startsWith(divergedWords)) return `${divergedWords}, so nothing is released`;
   if (!reason.startsWith(trainer)) return 'the training failed, so nothing is released';
   const mistake = publicMistakes.find((text) => reason.startsWith(`${trainer} ${text}`));

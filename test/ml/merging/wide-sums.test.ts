@@ -61,8 +61,9 @@ test('the words of a secure sum give the same mean', () => {
   fc.assert(
     fc.property(rounds, ({ updates, layout }) => {
       const total = new BigUint64Array(sumLengthOf(layout) + 1);
-      for (const { delta, samples } of updates)
+      for (const { delta, samples } of updates) {
         addWords(total, wordsOfIntegers(encodeWeighted(delta, samples, layout)));
+      }
       expectPlainMean(meanUpdateOf(decodeWeighted(integersOfWords(total)!, layout.samplesUnit), layout), updates);
     }),
   );

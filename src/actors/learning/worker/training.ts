@@ -14,7 +14,13 @@ import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private
 import { chooseSteps } from '../../../protocols/learning/training/local-work.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { measuredFiguresOf } from '../../../protocols/learning/training/site-figures.ts';
-import { batchAtSite, batchOfSteps, policyOf, siteDataOf } from '../../../protocols/learning/training/site-options.ts';
+import {
+  batchAtSite,
+  batchOfSteps,
+  policyOf,
+  siteDataOf,
+  unitField,
+} from '../../../protocols/learning/training/site-options.ts';
 import {
   basisOf,
   protectsUpdate,
@@ -55,6 +61,9 @@ export function trainingInput({
   // Only the vault knows the number of enrolled rows, and `chooseSteps` takes 0 for an unknown number.
   const knownRows = options.consent?.rows === 'enrolled' ? 0 : rows;
   const steps = options.privacy?.mechanism === 'dp-sgd' ? undefined : chooseSteps(options, knownRows);
+  const isSummed = options.aggregate.name === 'mean' && options.privacy === undefined;
+  // Later updates may rightly vanish, when the model has converged or the rate has fallen.
+  const checksRounding = options.sites !== undefined && isSummed && round === 1;
   return {
     model,
     weights,
@@ -71,6 +80,7 @@ export function trainingInput({
     ...(kept && needsTrainingState && { kept: trainingState }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
     ...(measure && { measure }),
+    ...(checksRounding && unitField(options)),
     // A site reports the metrics of its training, except under DP-SGD, which does not measure its batches.
     ...(options.sites && options.privacy?.mechanism !== 'dp-sgd' && { isReported: true }),
   };

@@ -56,8 +56,23 @@ const reservedBytes = 2560;
 const surrogateLanes = 4;
 const surrogateBatches = 2;
 
+/** Inputs have 8 bits, so an outlier is cut to this magnitude. */
+const inputMax = 127 / (1 << fractionBits.input);
+
 const toFixedPoint = (value: number): number =>
-  Math.max(-127, Math.min(127, Math.round(value * (1 << fractionBits.input))));
+  Math.round(Math.max(-inputMax, Math.min(inputMax, value)) * (1 << fractionBits.input));
+
+/** At most a sixteenth of a standardised feature lies beyond `inputMax`, so a quarter there are no outliers. */
+function refuseUnscaled(data: Dataset): void {
+  if ('pixels' in data) return;
+  const cutCounts = new Uint32Array(featuresPerSample(data));
+  for (const [at, value] of data.values.entries()) {
+    if (Math.abs(value) > inputMax) cutCounts[at % cutCounts.length]! += 1;
+  }
+  const feature = cutCounts.findIndex((count) => count > 1 && 4 * count > data.labels.length);
+  if (feature < 0) return;
+  throw new JobRefused(`feature ${feature} is often beyond ±4, which the contract would cut off: remove features: raw`);
+}
 
 /** The standardised feature for each value of a pixel. */
 const levelsOf = memoizeByIdentity(({ mean, deviation }: PixelDataset) =>
@@ -113,6 +128,7 @@ function network(kind: JobKind, options: JobOptions, stream: Stream): Made {
   demandWithin('the number of classes', data.classes, byteClassesMax);
   demandWithin('batch', batch, networkLimits.batch);
   demandWithin('hidden', hidden, networkLimits.hidden);
+  refuseUnscaled(data);
   if (!(rate > 0 && rate <= networkLimits.rate)) {
     throw new JobRefused(`rate is ${rate}; it must be above 0, up to ${networkLimits.rate}`);
   }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { systems } from '../../../../src/actors/systems.ts';
+import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { preparePrivate } from '../../../../src/protocols/learning/private-training/options.ts';
 import { loadScenario } from '../../../../src/scenario/load.ts';
 import { describeTraining, TuningProject } from '../../../support/learning/direct-runs.ts';
@@ -251,4 +252,39 @@ describe('the default', () => {
     expect(await load({ nodes: { worker: 1_024 } })).toMatchObject({ secureAggregation: { protocol: 'secagg+' } });
     expect(await load({ nodes: { worker: 1_025 } })).not.toHaveProperty('secureAggregation');
   });
+});
+
+test('a batch normalisation learns the variances of unscaled columns, with masks as without', async () => {
+  const tableOf = (deviation: number): string =>
+    [
+      'income,dose,outcome',
+      ...Array.from(
+        { length: 40 },
+        (_, row) => `${(row % 2) * 2e5 * deviation},${(row % 2) * 2e-3 * deviation},${row < 20 ? 'ill' : 'well'}`,
+      ),
+    ].join('\n');
+  const columns = { income: { mean: 2e5, deviation: 2e5 }, dose: { mean: 2e-3, deviation: 2e-3 } };
+  const sites = { columns, classes: ['well', 'ill'] };
+  const training = { sites, features: 'raw', model: { layers: ['batchnorm', 'dense 2'] }, batch: 40, localEpochs: 100 };
+  const { outcome } = await expectSameModel(new Sites([tableOf(1), tableOf(3)]), training);
+  const { values } = readSafetensors(outcome.modelFile!).tensors.find(({ name }) => name === '0.running_var')!;
+  // The variances of the sites are 1 and 9 times these scales. A site may hold out a few rows.
+  expect([...values].toSorted((a, b) => a - b).map((variance, at) => variance / [1e-6, 1e10][at]!)).toEqual([
+    expect.closeTo(5.13, 1),
+    expect.closeTo(5.13, 1),
+  ]);
+});
+
+test('a training whose updates would all be rounded to 0 stops, and the key that it names lets it learn', async () => {
+  const sites = new Sites([40, 50]);
+  sites.write(
+    'slope.mjs',
+    `const pass = ({ w }, { size, outputs }) => ({ loss: w[0], predictions: new Float32Array(size * outputs), gradients: { w: [1] } });
+    export default { firstWeights: () => ({ w: { shape: [1], values: [0] } }), gradients: pass, evaluate: pass };`,
+  );
+  const training = { model: './slope.mjs', rate: 1e-8, momentum: 0, batch: 64, localEpochs: 1 };
+  const stopped = await sites.train(training);
+  expect(stopped.listData('training-stopped')[0].reason).toContain('lower training.sites.samplesMax');
+  const { outcome } = await sites.train({ ...training, sites: { ...atSites.sites, samplesMax: 1_000 } });
+  expect(readSafetensors(outcome.modelFile!).tensors[0]!.values[0]! / -3e-8).toBeCloseTo(1, 1);
 });

@@ -47,7 +47,7 @@ describe('networks', () => {
     [1, networkLimits.hidden, 1],
     [2, 2, networkLimits.batch],
   ])('no extreme state traps with %d features, %d hidden units and batches of %d', (width, hidden, batch) => {
-    const data = { ...quadrants(batch), width, values: new Float32Array(width * batch).fill(9) };
+    const data = { ...quadrants(batch), width, values: new Float32Array(width * batch).fill(127 / 32) };
     const { work, state } = makeJob('mlp', { seed: 1, data, batch, hidden, rate: 1 });
     fc.assert(
       fc.property(fc.array(fc.constantFrom(-32_768, 32_767, 0), { minLength: 8, maxLength: 8 }), (extremes) => {
@@ -111,6 +111,7 @@ test.each<[Partial<JobOptions>, string]>([
   [{ hidden: 513 }, 'hidden is 513'],
   [{ rate: Number.NaN }, 'rate is NaN'],
   [{ stepGas: 1 }, 'stepGas is 1'],
+  [{ data: { ...quadrants(8), values: quadrants(8).values.map((value) => 50 + value) } }, 'feature 0 is often beyond'],
   [{ data: { ...quadrants(1), width: 4096, values: new Float32Array(4096) }, hidden: 300 }, 'a referee takes'],
 ])('unusable options are refused in words: %#', (options, words) => {
   const make = (): unknown => makeJob('mlp', { seed: 1, data: quadrants(4), ...options });

@@ -84,6 +84,21 @@ describe('the cross-check', () => {
     }
   });
 
+  it('names a reducer that corrupts only the weights beside a far larger statistic', () => {
+    const isStatistic = (index: number): boolean => index % 10 === 0;
+    const untrained = Array.from({ length: 20 }, (_, index) => ({ offset: 10 * index, length: 1, isSent: true }));
+    const flipWeights = (values: number[]): number[] =>
+      values.map((value) => (Math.abs(value) < 2 ? -10 * value : value));
+    const { outcomes } = runGroup({
+      settings: { ...settingsOf(robust, 200), untrained },
+      vectors: vectors.map((vector) => vector.map((value, index) => (isStatistic(index) ? 1e16 * value : value))),
+      network: altering(1, ['PartReduced'], flipWeights),
+    });
+    for (const place of honest) {
+      expect(outcomes[place]).toMatchObject({ corrupt: [1], invalid: [{ node: peer(1), reason: 'failedCrossCheck' }] });
+    }
+  });
+
   it('turns a corrupted ring into a butterfly, which names the culprit, and later tries the ring again', () => {
     const trial = { settings: settingsOf({ ...robust, topology: 'ring' }, 200), vectors };
     const network = altering(1, ['PartPassed', 'PartReduced'], flipped);

@@ -363,14 +363,15 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
   ];
 }
 
-/** Tells of a limited weight while the scenario can still be changed. */
-function weightWarnings({ options, way }: LoadedTraining, { node, consents }: Enrolment, rows: number): string[] {
+/** Tells of a weight that the scenario limits. If only the default would limit it, the enrolment is refused. */
+function checkWeight({ options, way }: LoadedTraining, { node, consents }: Enrolment, rows: number): string[] {
   const { enrolledWeights, privacy } = options as unknown as TrainingConfig;
   const [count, unit] = privacy === undefined ? [rows, 'row'] : [consents.size, 'person'];
   const countMax = enrolledWeights === undefined ? Infinity : rowsMaxOf(enrolledWeights, node);
   if (count <= countMax) return [];
   const remedy = `give each worker's ${unit}s in ${way.key}.consent.rowsAt, in the scenario of every node`;
-  return [`warning: ${node} will weigh as if it had only ${counted(countMax, unit)}: ${remedy}.`];
+  const excess = `${node} will weigh as if it had only ${counted(countMax, unit)}: ${remedy}`;
+  return typeof enrolledWeights!.rowsMax === 'number' ? refuse(excess) : [`warning: ${excess}.`];
 }
 
 /** The persons are enrolled by now, so a failure here is no failure of the command. */
@@ -420,16 +421,15 @@ export async function enrol(
     const remedy = 'restore records.sqlite, or move it away and enrol all persons again';
     const before =
       worker.enrolled() ?? refuse(`the enrolled rows in ${folder} are damaged or of a later Orrery: ${remedy}`);
-    const notes: string[] = [];
-    await worker.changeWithRows((vault) => enrolAll(vault, before, enrolment, notes));
-    if (before.rows.length > 0) compactOrWarn(worker, terminal.words);
-    const accounts = worker.change((vault) => accountsOf(vault, node, use.at));
     const rows = [...enrolment.rows.values()].reduce(
       (sum, one) => sum + (one.length && decodeDataset(one, 'rows').labels.length),
       0,
     );
+    const notes = isWorker ? checkWeight(training, enrolment, rows) : [];
+    await worker.changeWithRows((vault) => enrolAll(vault, before, enrolment, notes));
+    if (before.rows.length > 0) compactOrWarn(worker, terminal.words);
+    const accounts = worker.change((vault) => accountsOf(vault, node, use.at));
     terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
-    if (isWorker) notes.push(...weightWarnings(training, enrolment, rows));
     for (const remark of [...notes, ...remarksOn(accounts, enrolment, way.key)]) terminal.words(remark);
     if (flags.rows !== undefined) {
       terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);

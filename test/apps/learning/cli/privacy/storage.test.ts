@@ -124,3 +124,12 @@ test.for([
   const { exitCode, stderr } = await project.orrery(enrol);
   expect([exitCode, stderr.includes(`worker-00 will weigh as if it had only ${rows} person`)]).toEqual([0, warns]);
 });
+
+test('an enrolment is refused if only the default would cut its weight', async () => {
+  const project = new PrivateProject();
+  project.write('clinic.yaml', clinic({ privacy: undefined }, 200));
+  const [header, row] = project.read('rows.csv').split('\n');
+  project.write('rows.csv', [header, ...Array(656).fill(row)].join('\n'));
+  await project.consent('ada');
+  expect(await project.refusal(enrol)).toMatch(/only 655 rows: give each worker's rows in training.consent.rowsAt/u);
+});
