@@ -1,4 +1,5 @@
 /** Describes errors of the operating system for people. */
+import { createAbort, findAbort } from '../kernel/verdicts/aborts.ts';
 
 const wordsByCode: Readonly<Record<string, string>> = {
   EACCES: 'permission is denied',
@@ -38,7 +39,9 @@ export function orRefuseAs<Result>(Refused: Refusal, doing: string, path: string
     const { code } = error as NodeJS.ErrnoException;
     // An error without a system error code is a bug in Orrery, which must not look like a full disk.
     if (code === undefined || error instanceof Refused) throw error;
-    throw new Refused(`cannot ${doing} ${path}: ${wordsByCode[code] ?? `the system says ${code}`}`, path, error);
+    const what = `cannot ${doing} ${path}: ${wordsByCode[code] ?? `the system says ${code}`}`;
+    const trouble = findAbort(error)?.code;
+    throw new Refused(trouble === undefined ? what : createAbort(trouble, what).message, path, error);
   }
 }
 
@@ -46,7 +49,6 @@ export function orRefuseAs<Result>(Refused: Refusal, doing: string, path: string
 const wordsBySqliteCode: Readonly<Record<number, string>> = {
   8: 'it is read-only',
   10: 'the disk is full, or reports an error',
-  13: 'no space is left on the disk',
   14: 'its file cannot be opened',
 };
 

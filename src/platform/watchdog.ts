@@ -15,6 +15,9 @@ import {
 } from '../host/task-runner.ts';
 import { disarmAfterTermination } from '../host/tripwires.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
+import { limits } from '../kernel/limits.ts';
+import { microsPerSecond } from '../kernel/time.ts';
+import { timed } from '../kernel/user-code/user-calls.ts';
 import { createAbort, RunAborted } from '../kernel/verdicts/aborts.ts';
 
 /** The time after which a slice of the loop counts as stuck. */
@@ -38,12 +41,29 @@ interface StuckStep {
 export const stuckStep: StuckStep = { explain: undefined, secondsMax: 0, countPauses: () => 0 };
 
 /** The watchdog runs no `finally`, so this still names the task that it has stopped. */
-let taskUnderWay: TaskRequest | undefined;
+let taskUnderWay: TaskRequest | string | undefined;
 
-/** The error for a task that has reached its time limit. */
-export function slowTaskError(request: TaskRequest, secondsMax: number): RunAborted {
-  return new RunAborted(createAbort('slowTask', `${describeTask(request)} did not end within ${secondsMax} s`));
+/** The error for a task, or for other work by its description, that has reached its time limit. */
+export function slowTaskError(task: TaskRequest | string, secondsMax: number): RunAborted {
+  const what = typeof task === 'string' ? task : describeTask(task);
+  return new RunAborted(createAbort('slowTask', `${what} did not end within ${secondsMax} s`));
 }
+
+function computeAs<Result>(task: TaskRequest | string, compute: () => Result): Result {
+  const outer = taskUnderWay;
+  taskUnderWay = task;
+  try {
+    return compute();
+  } finally {
+    taskUnderWay = outer;
+  }
+}
+
+timed.call = (what, timeoutUs, work) =>
+  watched(
+    () => computeAs(what, work),
+    timeoutUs === undefined ? limits.taskSecondsOfAnySize : timeoutUs / microsPerSecond,
+  );
 
 /**
  * Adds the time limit to a job that computes on this thread when its answer is asked for.
@@ -56,14 +76,7 @@ export function withTimeLimit(job: TaskJob, request: TaskRequest, isSmall: boole
   if (isSmall && !hasOwnCode) return job;
 
   const isLong = (): boolean => timeoutUs !== undefined || (!isSmall && allowanceSecondsOf(request) > stuckSecondsMax);
-  const compute = (): TaskAnswer | undefined => {
-    taskUnderWay = request;
-    try {
-      return job.answer();
-    } finally {
-      taskUnderWay = undefined;
-    }
-  };
+  const compute = (): TaskAnswer | undefined => computeAs(request, () => job.answer());
   const computeAlone = (): TaskAnswer | undefined => {
     const secondsMax = taskSecondsMax(request);
     return secondsMax === Infinity ? job.answer() : watched(compute, secondsMax);

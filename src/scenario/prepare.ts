@@ -130,14 +130,15 @@ export function prepareSections(
   blobs: Pick<BlobStore, 'put'>,
 ): Record<string, ValueMap> {
   const { counts } = membersOf(scenario);
-  const attackers = { withoutData: listWithoutData(scenario), rowClaimers: listRowClaimers(scenario) };
+  const { taskTimeoutUs } = scenario;
+  const forAll = { withoutData: listWithoutData(scenario), rowClaimers: listRowClaimers(scenario), taskTimeoutUs };
   const sections: Record<string, ValueMap> = {};
   const module = (path: string): OwnModule => registry.modules.get(path) ?? withoutModules(path);
   for (const [key, section] of Object.entries(scenario.sections)) {
     const definition = present(registry.sections.get(key), `the section "${key}"`);
     const write = (bytes: Uint8Array) => blobs.put(bytes);
     const input = { files, counts, indices: scenario.nodes, beside: scenario.sections, gunzip, write, module };
-    sections[key] = underKeys([key], () => definition.prepare?.(section, { ...input, ...attackers }) ?? section);
+    sections[key] = underKeys([key], () => definition.prepare?.(section, { ...input, ...forAll }) ?? section);
   }
 
   const fitted = fitTimeouts(scenario, registry, sections);

@@ -98,7 +98,8 @@ export class Ledger {
       return work();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ERR_SQLITE_ERROR') throw error;
-      throw new LedgerRefused(`${this.#path} cannot be used as a ledger any more: ${(error as Error).message}`);
+      const { message } = error as Error;
+      throw new LedgerRefused(`${this.#path} cannot be used as a ledger any more: ${message}`, { cause: error });
     }
   }
 }

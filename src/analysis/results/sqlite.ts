@@ -67,7 +67,7 @@ export function openDatabase(path: string): DatabaseSync {
     database?.close();
     if (error instanceof LedgerRefused) throw error;
     const { message } = error as Error;
-    throw new LedgerRefused(`${path} cannot be opened as a ledger: ${message}`);
+    throw new LedgerRefused(`${path} cannot be opened as a ledger: ${message}`, { cause: error });
   }
 }
 

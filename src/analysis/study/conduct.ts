@@ -6,7 +6,7 @@
  * processes.
  */
 import { roleFilesOf } from '../../scenario/roles/role-files.ts';
-import { lostFigures } from '../processes/lost.ts';
+import { abortedFigures, lostFigures } from '../processes/lost.ts';
 import { makeRuns, type LostRun, type MadeRun } from '../processes/worker-pool.ts';
 import type { LedgerEntry, RunKey } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
@@ -136,7 +136,7 @@ class Conduct {
       ...key,
       id,
       attempts: 1,
-      ...('lost' in outcome ? lostFigures(outcome) : outcome.figures),
+      ...('lost' in outcome ? figuresOfLoss(outcome) : outcome.figures),
     };
     const standing = this.#options.ledger.record(entry);
     // A run lost now is reported as lost, even if an earlier attempt has a result.
@@ -155,6 +155,12 @@ class Conduct {
       wallSeconds,
     });
   }
+}
+
+/** A study has `limits.time` in place of a hunt's `--run-seconds`, which the remedy of a slow run would name. */
+function figuresOfLoss(run: LostRun): ReturnType<typeof lostFigures> {
+  const { abort, wallSeconds } = run;
+  return abort === undefined || abort.code === 'slowRun' ? lostFigures(run) : abortedFigures(abort, wallSeconds);
 }
 
 /** Whether an entry has every figure that is asked for; a failed run never has any. */

@@ -447,6 +447,8 @@ export interface PrepareInput {
   readonly withoutData?: readonly NodeId[];
   /** The attackers that may lie about their rows. */
   readonly rowClaimers?: readonly NodeId[];
+  /** @internal The scenario's `limits.taskTimeout`, in microseconds. */
+  readonly taskTimeoutUs?: number | undefined;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   write(bytes: Uint8Array): BlobRef;
   /** A module that `modules` named. Tasks find it by its id: `moduleOf` of kernel/user-code/modules. */

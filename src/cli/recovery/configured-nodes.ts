@@ -153,6 +153,6 @@ export async function refusingFiles<Result>(work: () => Result | Promise<Result>
   try {
     return await work();
   } catch (error) {
-    throw error instanceof NodeFolderRefused ? new CommandRefused(error.message) : error;
+    throw error instanceof NodeFolderRefused ? new CommandRefused(error.message, { cause: error }) : error;
   }
 }

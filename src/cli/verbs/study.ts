@@ -3,11 +3,13 @@
  *
  * Standard output holds a line for each cell and, as the last line of each study, its counts. Exit codes: 0
  * when every run ended with measurable results, with any verdict; 20 when a run crashed, was refused or was
- * lost; 24 when one did not repeat; 2 when the study is not valid; 130 when it was interrupted, with all
- * finished runs in the ledger. With several studies the greatest code counts.
+ * lost; 24 when one did not repeat; 26 when all failed runs were aborted; 2 when the study is not valid; 130 when it
+ * was interrupted, with all finished runs in the ledger. With several studies the greatest code counts.
  */
 import { join } from 'node:path';
+import { isAborted } from '../../analysis/processes/lost.ts';
 import { Ledger } from '../../analysis/results/ledger.ts';
+import { isFailure } from '../../analysis/study/conduct.ts';
 import { studyMeasures } from '../../analysis/study/measures/registry.ts';
 import type { StudyPlan } from '../../analysis/study/plan.ts';
 import type { StudySummary } from '../../analysis/study/summary.ts';
@@ -157,7 +159,8 @@ function endStudy(ended: Ended, terminal: Terminal): number {
       for (const line of cellLines(ended.summary)) terminal.result(line);
       terminal.result(lastLine(plan.name, plan.cells.length, entries.length, failures.length, ended.wallSeconds));
       if (failures.some(({ verdict }) => verdict === 'nondeterministic')) return exitCodes.nondeterministic;
-      return failures.length > 0 ? exitCodes.fail : exitCodes.pass;
+      if (failures.length === 0) return exitCodes.pass;
+      return entries.filter(isFailure).every(isAborted) ? exitCodes.aborted : exitCodes.fail;
     }
   }
 }

@@ -5,6 +5,7 @@
 import { InvariantViolation } from '../assert.ts';
 import { ConsentDateMissing } from '../consent-date.ts';
 import { abridged, printable } from '../text/plain-words.ts';
+import type { Micros } from '../time.ts';
 
 /** A mistake in a user's function. Its message is complete, and needs no stack. */
 export class UserMistake extends InvariantViolation {
@@ -111,6 +112,12 @@ export function withCheckedCalls<Owner extends object>(
   }
   return checked;
 }
+
+/** Runs `work`, and throws if it takes longer than a task may. `what` names it in that error. */
+export type TimedCall = <Result>(what: string, timeoutUs: Micros | undefined, work: () => Result) => Result;
+
+/** For a user's code that runs before the first step. Only Node can stop such code, so its watchdog replaces `call`. */
+export const timed: { call: TimedCall } = { call: (_what, _timeoutUs, work) => work() };
 
 const warned = new Set<string>();
 const warningsMax = 1_000;

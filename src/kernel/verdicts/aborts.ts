@@ -6,7 +6,7 @@
  */
 
 const remedies = {
-  disk: 'To make room, free some space on that disk, or raise its quota. Temporary files go where TMPDIR says',
+  disk: 'To make room, free some space on that disk, or raise its quota',
   fileSize: 'To make room, raise `ulimit -f`, or use a disk that takes larger files',
   memory: 'This machine lacks memory: use fewer --jobs, fewer nodes or less data, and raise `ulimit -v` if it is set',
   processes: 'This machine allows too few processes and threads: use fewer --jobs or --threads, or raise `ulimit -u`',
@@ -35,9 +35,10 @@ export interface Abort {
   readonly message: string;
 }
 
-/** Adds the remedy to what happened. */
+/** Adds the remedy to what happened, unless the error that it quotes has the remedy already. */
 export function createAbort(code: AbortCode, what: string): Abort {
-  return { code, message: `${what.replace(/\.$/u, '')}. ${remedies[code]}` };
+  const remedy = remedies[code];
+  return { code, message: what.includes(remedy) ? what : `${what.replace(/\.$/u, '')}. ${remedy}` };
 }
 
 /** Whether a task or a trainer took too long. Unlike a lack of disk or memory, that is likely to happen again. */
@@ -125,6 +126,9 @@ function findTroubleInCodes({ code, syscall, errcode }: SystemError): AbortCode 
 }
 
 type SystemError = Error & { readonly code?: unknown; readonly syscall?: string; readonly errcode?: number };
+
+/** The message of an error, with the remedy if the machine has caused it. */
+export const explainError = (error: unknown): string => findAbort(error)?.message ?? (error as Error).message;
 
 /** Whether a write has failed because there was no room for it. */
 export function showsLackOfRoom(error: unknown): boolean {

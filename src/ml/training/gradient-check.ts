@@ -6,6 +6,9 @@
  * points.
  */
 import { childKey, seedKey } from '../../kernel/draws.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { pathOfModule } from '../../kernel/user-code/modules.ts';
+import { timed } from '../../kernel/user-code/user-calls.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { tensorsOf, type FileModel, type PlacedTensor } from '../models/models.ts';
 import { exportOf, ownFirstWeights, ownObjective, refuseFile } from '../models/own-model.ts';
@@ -132,8 +135,8 @@ export function wrongGradient(
 /** The models that passed in this process. A hunt prepares the same model for every seed. */
 const passedModels = new Set<string>();
 
-/** Throws `ModelRefused` unless the file is fit to be trained on these data. */
-export function checkOwnModel(model: FileModel, data: Dataset, seed: number): void {
+/** Throws `ModelRefused` unless the file is fit to be trained on these data, and `RunAborted` if it is endless. */
+export function checkOwnModel(model: FileModel, data: Dataset, seed: number, timeoutUs?: Micros): void {
   const key = JSON.stringify([model, data.targets === undefined]);
   if (passedModels.has(key)) return;
   const impure = (name: string): never =>
@@ -156,7 +159,7 @@ export function checkOwnModel(model: FileModel, data: Dataset, seed: number): vo
           : objective.gradient(weights, samples, gradient, makeStream(name));
       return { loss: JSON.stringify(loss), gradient };
     };
-    const firstAnswer = answer();
+    const firstAnswer = timed.call(`\`${name}\` of ${pathOfModule(model.module)}`, timeoutUs, answer);
     const secondAnswer = answer();
     if (firstAnswer.loss !== secondAnswer.loss || !areEqual(firstAnswer.gradient, secondAnswer.gradient)) impure(name);
   }

@@ -5,6 +5,7 @@
  * another run. Imports from Orrery are covered by the digest of Orrery's code (see identity.ts), and packages are
  * identified by their installation.
  */
+import { once } from 'node:events';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, relative, resolve } from 'node:path';
@@ -94,6 +95,16 @@ async function missingWords(path: string): Promise<string | undefined> {
   return `does not exist${near === undefined ? '' : `; did you mean ${basename(near)}?`}`;
 }
 
+let idle: Promise<never> | undefined;
+
+/** Rejects once nothing is left that could settle a promise. Node would exit then, without a word about the file. */
+function rejectWhenIdle(): Promise<never> {
+  return (idle ??= once(process, 'beforeExit').then(() => {
+    idle = undefined;
+    throw new Error('it awaits a promise that never settles');
+  }));
+}
+
 /** What a file exports, or what is wrong with it, as the end of a sentence. */
 async function importFile(path: string): Promise<ModuleExports | string> {
   const missing = await missingWords(path);
@@ -105,7 +116,9 @@ async function importFile(path: string): Promise<ModuleExports | string> {
     Error.stackTraceLimit = importFrames;
     resolveOrreryImports();
     checkImports();
-    const module = (await noteIgnoredReads(found.file, () => import(found.url))) as ModuleExports;
+    const module = (await noteIgnoredReads(found.file, () =>
+      Promise.race([import(found.url), rejectWhenIdle()]),
+    )) as ModuleExports;
     if (found.digest !== undefined) importedDigests.set(found.file, found.digest);
     return module;
   } catch (error) {

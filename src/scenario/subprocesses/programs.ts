@@ -16,7 +16,7 @@ import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { allocateBlob, copyBytes } from '../../kernel/storage/shared-bytes.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
 import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../../kernel/user-code/programs.ts';
-import { createAbort, RunAborted } from '../../kernel/verdicts/aborts.ts';
+import { createAbort, findAbort, RunAborted } from '../../kernel/verdicts/aborts.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { isMasking, maskText } from '../../platform/masking.ts';
 import { FolderRefused } from '../../platform/refused.ts';
@@ -237,7 +237,9 @@ export async function openProgram(
         output: error.output.map(maskText),
       };
     }
-    if (!(error instanceof SectionRefused || error instanceof FolderRefused)) throw error;
+    if (!(error instanceof SectionRefused || error instanceof FolderRefused) || findAbort(error) !== undefined) {
+      throw error;
+    }
     return {
       path: [definition.section, ...(error instanceof SectionRefused ? error.path : [definition.key])],
       message: error.message,

@@ -46,8 +46,8 @@ describe('a study in processes', () => {
     expect(conducted.interrupted).toBe(false);
     const summary = summarize(plan, entriesOf(conducted));
     expect(summary.failures.map(failureText)).toEqual([
-      'deed=die seed=1: lost: its process was ended by SIGKILL',
-      'deed=memory seed=1: lost: its process ran out of memory: its heap has 192 MiB',
+      expect.stringMatching(/^deed=die seed=1: lost: its process was ended by SIGKILL\. .*lacks memory/u),
+      expect.stringMatching(/^deed=memory seed=1: lost: its process ran out of memory: its heap has 192 MiB\. Use/u),
       expect.stringMatching(/^deed=throw seed=1: crash: .*mischief was asked for/u),
     ]);
     const good = summary.estimates.find(

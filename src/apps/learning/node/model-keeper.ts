@@ -9,6 +9,7 @@ import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import type { RunOutcome } from '../../../authoring/protocols/define.ts';
 import type { NodeProvenance } from '../../../authoring/protocols/results/provenance.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { explainError, showsLackOfRoom } from '../../../kernel/verdicts/aborts.ts';
 import type { JournalEntry } from '../../../live/node/host/journal-entry.ts';
 import type { NodeLog } from '../../../live/service/monitoring/node-log.ts';
 import type { LiveNetwork } from '../../../live/service/network/live-network.ts';
@@ -107,8 +108,7 @@ export class ModelKeeper {
       const file = writeDelivered(folder, { outcome, section: this.#section, job, data, fileOf, hasOtherSettings });
       log.say(this.#parts.isListedTraining === true ? 'debug' : 'info', `the finished model is in ${file}`);
     } catch (error) {
-      const remedy = 'Mend that and restart the node, which then receives it again';
-      log.say('error', `the finished model was not written to ${folder}: ${(error as Error).message}. ${remedy}`);
+      this.#reportUnwritten('the finished model', error);
     }
   }
 
@@ -124,9 +124,17 @@ export class ModelKeeper {
       const file = writeStatistics(folder, made);
       log.say(isListedTraining === true ? 'debug' : 'info', `the statistics are in ${file}`);
     } catch (error) {
-      const remedy = 'Mend that and restart the node, which then receives them again';
-      log.say('error', `the statistics were not written to ${folder}: ${(error as Error).message}. ${remedy}`);
+      this.#reportUnwritten('the file of statistics', error);
     }
+  }
+
+  /** Without room, the node ends, so that it does not count as finished and its supervisor starts it again. */
+  #reportUnwritten(what: string, error: unknown): void {
+    const { folder, log } = this.#parts;
+    const remedy = 'Mend that and restart the node, which then receives it again';
+    const message = `${what} was not written to ${folder}: ${(error as Error).message}. ${remedy}`;
+    if (showsLackOfRoom(error)) throw new Error(message, { cause: error });
+    log.say('error', message);
   }
 
   #write(name: string, { round, blob, weights }: Reported): void {
@@ -142,7 +150,7 @@ export class ModelKeeper {
         this.#setEarlierAside();
       });
     } catch (error) {
-      return warn((error as Error).message);
+      return warn(explainError(error));
     }
     log.say('info', `wrote the model of round ${round} to ${file}`);
   }

@@ -91,7 +91,7 @@ export async function joinNetwork(file: string, flags: JoinFlags, terminal: Term
     terminal.words(`Its secret key stays in ${settings.configuration.data}. Start it:`);
   } catch (error) {
     const isRefusal = error instanceof NodeRefused || error instanceof NodeFolderRefused;
-    throw isRefusal ? new CommandRefused(error.message) : error;
+    throw isRefusal ? new CommandRefused(error.message, { cause: error }) : error;
   }
   terminal.words(`  npx orrery node --config ${shellWord(config)}`);
   return exitCodes.pass;

@@ -18,6 +18,7 @@ import { startBackends } from '../../../compute/backends.ts';
 import { shapeText } from '../../../judge/failure-shape.ts';
 import { messageLine, withTimerNames } from '../../../kernel/node/timer-names.ts';
 import { printableJson } from '../../../kernel/text/plain-words.ts';
+import { findAbort } from '../../../kernel/verdicts/aborts.ts';
 import { timelineLines } from '../../../kernel/verdicts/call-timeline.ts';
 import { describeCredentialFiles } from '../../../platform/credential-files.ts';
 import { maskFinding } from '../../../platform/masking.ts';
@@ -90,7 +91,9 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
     return await shrinkOpened(opened, originOf(run, opened, flags), asked, loaded);
   } catch (error) {
     if (error instanceof ShrinkingCut) return endBeforeReproduction(error, asked);
-    if (error instanceof FolderRefused) return endWithoutResult('invalid', [`orrery: ${error.message}`], asked);
+    if (error instanceof FolderRefused && findAbort(error) === undefined) {
+      return endWithoutResult('invalid', [`orrery: ${error.message}`], asked);
+    }
     if (error instanceof SectionRefused) {
       return endWithoutResult('invalid', [`orrery: ${error.path.join('.')}: ${error.message}`], asked);
     }

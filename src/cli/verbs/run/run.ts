@@ -3,6 +3,7 @@ import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { whyNotCompiled } from '../../../host/step.ts';
 import { BackendUnavailable } from '../../../kernel/node/tasks.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
+import { findAbort } from '../../../kernel/verdicts/aborts.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { showingProgramLogs } from '../../../platform/user-logs.ts';
 import { findLearner, isDecided, LearnerWatch, listOverrides } from '../../../run/baseline.ts';
@@ -92,7 +93,7 @@ export async function runScenario(file: string, flags: RunFlags, surroundings: S
     return endRun(switched, result);
   } catch (error) {
     const message = refusalText(error, loaded);
-    if (message === undefined) throw error;
+    if (message === undefined || findAbort(error) !== undefined) throw error;
     return endInvalid(request, loaded.scenario, [message]);
   }
 }

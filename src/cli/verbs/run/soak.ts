@@ -63,7 +63,7 @@ export async function soak(
   } catch (error) {
     const isRefusal =
       error instanceof FolderRefused || error instanceof SectionRefused || error instanceof JournalRefused;
-    throw isRefusal ? new CommandRefused(error.message) : error;
+    throw isRefusal ? new CommandRefused(error.message, { cause: error }) : error;
   }
 }
 

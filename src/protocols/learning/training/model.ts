@@ -6,6 +6,7 @@ import * as Schema from 'effect/Schema';
 import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
+import { timed } from '../../../kernel/user-code/user-calls.ts';
 import { featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { hasText } from '../../../ml/data/texts.ts';
 import { unfitForConvolution } from '../../../ml/models/convolution-shape.ts';
@@ -50,7 +51,7 @@ interface RawModelOptions {
   readonly drawnInBase?: true;
 }
 
-type ModelInput = Pick<PrepareInput, 'counts' | 'module'>;
+type ModelInput = Pick<PrepareInput, 'counts' | 'module' | 'taskTimeoutUs'>;
 
 /** The file of a model that has one. */
 export function modelModules({ model }: Pick<RawModelOptions, 'model'>): readonly string[] {
@@ -87,9 +88,10 @@ function fittedModel(
     return layered;
   }
   if (isModulePath(model)) {
-    const whole = fileModelOf({ name: 'file', module: input.module(model).id, ...fittedTo(data) }, seed);
+    const source = { name: 'file', module: input.module(model).id, ...fittedTo(data) } as const;
+    const whole = timed.call(`\`firstWeights\` of ${model}`, input.taskTimeoutUs, () => fileModelOf(source, seed));
     const own = withBase(whole, seed, sha256Pure, drawnInBase !== true);
-    checkOwnModel(own, data, seed);
+    checkOwnModel(own, data, seed, input.taskTimeoutUs);
     return privacy === undefined ? own : withProbedKinds(own, data, seed);
   }
   const { channels, height, width, classes } = data;

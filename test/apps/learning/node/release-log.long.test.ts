@@ -66,7 +66,7 @@ test('when the room for the log runs out, each release before the refusal has it
 
   const { stdout, stderr } = spawnSync('sh', command, { cwd: project.folder, encoding: 'utf8', env: {} });
 
-  expect(stderr).toContain('the file would exceed the size limit. This site releases nothing');
+  expect(stderr).toMatch(/the file would exceed the size limit\. To make room, .*\. This site releases nothing/u);
   const lines = project.read('releases.jsonl').split('\n').slice(0, -1);
   expect(lines.map((line) => String(JSON.parse(line).round))).toEqual(stdout.trim().split('\n'));
 });
