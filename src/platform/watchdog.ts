@@ -4,6 +4,7 @@
  * The loop runs synchronously, so only another thread can stop it; node:vm has one. A slice of the loop lasts
  * about 20 ms, so a slice that reaches this limit is stuck in one step.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Script } from 'node:vm';
 import {
   allowanceSecondsOf,
@@ -59,38 +60,59 @@ function computeAs<Result>(task: TaskRequest | string, compute: () => Result): R
   }
 }
 
-timed.call = (what, timeoutUs, work) =>
-  watched(
-    () => computeAs(what, work),
-    timeoutUs === undefined ? limits.taskSecondsOfAnySize : timeoutUs / microsPerSecond,
-  );
+timed.call = (what, { timeoutUs, inputBytes }, work) => {
+  const defaultSeconds = limits.taskSecondsOfAnySize + Math.floor(inputBytes / limits.taskBytesPerSecondMin);
+  return watched(() => computeAs(what, work), timeoutUs === undefined ? defaultSeconds : timeoutUs / microsPerSecond);
+};
+
+const readClockMs = performance.now.bind(performance);
+/** A task or a slice that has taken longer than this is not quick. */
+const quickMsMax = 1_000;
+/** The longest time that each task has taken so far, by its function. */
+const longestMsOf = new WeakMap<object, number>();
+let sliceStartMs = 0;
+
+/** Whether a task can be expected to end long before the limit of the slice that is under way. */
+function fitsInSlice(request: TaskRequest, isSmall: boolean): boolean {
+  if (request.asker?.timeoutUs !== undefined) return false;
+  if (readClockMs() - sliceStartMs > quickMsMax) return false;
+  // A user's code may take far longer than its stated work suggests, so it must have been quick before.
+  if ((longestMsOf.get(request.task.run) ?? Infinity) > quickMsMax) return false;
+  return isSmall || allowanceSecondsOf(request) <= stuckSecondsMax;
+}
 
 /**
  * Adds the time limit to a job that computes on this thread when its answer is asked for.
  *
- * A short task runs within the slice that asks, and shares its limit, because a watchdog of its own would cost a thread.
- * A long task leaves the slice without an answer, and is computed while the run waits for it.
+ * A quick task runs within the slice that asks, and shares its limit, because a watchdog of its own would cost a thread.
+ * Any other task leaves the slice without an answer, and is computed while the run waits for it.
  */
 export function withTimeLimit(job: TaskJob, request: TaskRequest, isSmall: boolean): TaskJob {
-  const { timeoutUs, hasOwnCode = false } = request.asker ?? {};
-  if (isSmall && !hasOwnCode) return job;
+  if (isSmall && request.asker?.hasOwnCode !== true) return job;
 
-  const isLong = (): boolean => timeoutUs !== undefined || (!isSmall && allowanceSecondsOf(request) > stuckSecondsMax);
-  const compute = (): TaskAnswer | undefined => computeAs(request, () => job.answer());
+  const compute = (): TaskAnswer | undefined => {
+    const startMs = readClockMs();
+    const answer = computeAs(request, () => job.answer());
+    const { run } = request.task;
+    if (answer !== undefined) longestMsOf.set(run, Math.max(longestMsOf.get(run) ?? 0, readClockMs() - startMs));
+    return answer;
+  };
   const computeAlone = (): TaskAnswer | undefined => {
     const secondsMax = taskSecondsMax(request);
-    return secondsMax === Infinity ? job.answer() : watched(compute, secondsMax);
+    return secondsMax === Infinity ? compute() : watched(compute, secondsMax);
   };
   let stage: 'begun' | 'deferred' | 'computed' = 'begun';
   return {
     answer() {
-      if (stage === 'computed') return compute();
+      if (stage === 'computed') return job.answer();
       if (stuckStep.secondsMax === 0) return computeAlone();
-      stage = isLong() ? 'deferred' : 'computed';
+      stage = fitsInSlice(request, isSmall) ? 'computed' : 'deferred';
       return stage === 'deferred' ? undefined : compute();
     },
     async ready() {
       if (stage === 'deferred') {
+        // The caller may still be in its slice. The turn also lets the process notice an interrupt.
+        await nextTurn();
         computeAlone();
         stage = 'computed';
       }
@@ -122,6 +144,7 @@ export function requireProcessorShare(usedSeconds: number, secondsMax: number): 
 export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
   const outerSecondsMax = stuckStep.secondsMax;
   stuckStep.secondsMax = secondsMax;
+  sliceStartMs = readClockMs();
   Reflect.set(globalThis, slot, run);
   const usageBefore = threadCpuUsage();
   const pausesBefore = stuckStep.countPauses();

@@ -96,9 +96,16 @@ test.each([
   expect(output).toContain(`the task steps/count of device-00 ${remedy}`);
 });
 
-test.each(['sim', 'direct'])('an endless rule is named by its file in the world %s', async (world) => {
-  const words = { ...ofRounds, training: { ...training, aggregate: './own.ts' }, limits: { taskTimeout: '5s' } };
-  const folder = project(`export function aggregate() { ${forever} }`, words);
+const withRule = { ...ofRounds, training: { ...training, aggregate: './own.ts', rounds: 2 } };
+
+test('an endless rule is named in the check before the run', async () => {
+  const folder = project(`export function aggregate() { ${forever} }`, withRule);
+  expect(await outputOf(folder, 'run case.yaml --no-report', 26)).toContain(`the rule of ./own.ts ${remedy}`);
+});
+
+test.each(['sim', 'direct'])('a rule that hangs in a later round is named in the world %s', async (world) => {
+  const code = `export function aggregate([first], { round }) { if (round === 2) ${forever} return first; }`;
+  const folder = project(code, { ...withRule, limits: { taskTimeout: '5s' } });
   const output = await outputOf(folder, `run case.yaml --no-report --world ${world}`, 26, orrery);
   expect(output).toMatch(/the task \S+ with \.\/own\.ts of aggregator-00 did not end within 5 s/u);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { TaskLimit } from '../../src/host/task-runner.ts';
+import type { TaskLimit, TaskRequest } from '../../src/host/task-runner.ts';
 import { runWithTripwires, installTripwires } from '../../src/host/tripwires.ts';
 import { requireProcessorShare, stuckStep, watched, withTimeLimit } from '../../src/platform/watchdog.ts';
 
@@ -9,10 +9,28 @@ function endless(): never {
 
 const ready = { ready: () => Promise.resolve() };
 const requestOf = (work: number, limit: TaskLimit) => ({
-  task: { name: 'fit', work: () => work } as never,
+  task: { name: 'fit', work: () => work, run: () => null } as never,
   input: null,
   asker: { node: 'worker-01', ...limit },
 });
+const sleep = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+
+/** The limit under which a task is computed that takes `taskMs`, and is asked for `waitMs` into a slice. */
+async function limitOf(request: TaskRequest, { taskMs = 0, waitMs = 0 } = {}): Promise<number> {
+  let secondsMax = 0;
+  const answer = () => {
+    sleep(taskMs);
+    secondsMax = stuckStep.secondsMax;
+    return { result: null };
+  };
+  const job = withTimeLimit({ ...ready, answer }, request, false);
+  // A guided search asks for the promise within its slice.
+  await watched(() => {
+    sleep(waitMs);
+    return job.answer() ?? job.ready();
+  });
+  return secondsMax;
+}
 
 describe('the watchdog', () => {
   test('gives back what the slice gave, and lets its errors through', () => {
@@ -24,21 +42,25 @@ describe('the watchdog', () => {
     ).toThrow(RangeError);
   });
 
-  test('a short task shares the limit of its slice, and a later endless step is still stuck', () => {
-    const job = withTimeLimit({ ...ready, answer: endless }, requestOf(1, { hasOwnCode: true }), true);
-    expect(() => watched(() => job.answer(), 0.05)).toThrow(
+  test('an endless task is named, and a later endless step is still stuck', () => {
+    const job = withTimeLimit({ ...ready, answer: endless }, requestOf(1, { hasOwnCode: true, timeoutUs: 50_000 }), true);
+    expect(() => job.answer()).toThrow(
       'the task fit of worker-01 did not end within 0.05 s. If that is no endless loop, raise limits.taskTimeout',
     );
     expect(() => watched(endless, 0.05)).toThrow('a step did not end within');
   });
 
-  test('a long task is computed outside of its slice, under a limit that grows with its work', async () => {
-    const seenLimits: number[] = [];
-    const answer = () => ({ result: seenLimits.push(stuckStep.secondsMax) });
-    const job = withTimeLimit({ ...ready, answer }, requestOf(1e10, { hasOwnCode: true }), false);
-    expect(watched(() => job.answer())).toBeUndefined();
-    await job.ready();
-    expect(seenLimits).toEqual([120 + 1_000]);
+  test('the limit of a task grows with its work, and only the code of a user has one', async () => {
+    const large = requestOf(1e10, { hasOwnCode: true });
+    expect([await limitOf(large), await limitOf(large)]).toEqual([120 + 1_000, 120 + 1_000]);
+    expect(await limitOf(requestOf(1e10, {}))).toBe(0);
+  });
+
+  test('a task that is new or was slow, or comes late in its slice, gets its whole limit', async () => {
+    const slow = requestOf(1, { hasOwnCode: true });
+    expect([await limitOf(slow, { taskMs: 1_010 }), await limitOf(slow), await limitOf(slow)]).toEqual([120, 120, 120]);
+    const quick = requestOf(1, { hasOwnCode: true });
+    expect([await limitOf(quick), await limitOf(quick, { waitMs: 1_010 })]).toEqual([120, 120]);
   });
 
   test('a step that hardly got a processor aborts its run, unlike a blocked or an endless one', () => {

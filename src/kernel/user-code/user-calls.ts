@@ -113,11 +113,17 @@ export function withCheckedCalls<Owner extends object>(
   return checked;
 }
 
+/** What decides how much real time a call may take: `limits.taskTimeout`, or else the size of its input. */
+export interface CallLimit {
+  readonly timeoutUs: Micros | undefined;
+  readonly inputBytes: number;
+}
+
 /** Runs `work`, and throws if it takes longer than a task may. `what` names it in that error. */
-export type TimedCall = <Result>(what: string, timeoutUs: Micros | undefined, work: () => Result) => Result;
+export type TimedCall = <Result>(what: string, limit: CallLimit, work: () => Result) => Result;
 
 /** For a user's code that runs before the first step. Only Node can stop such code, so its watchdog replaces `call`. */
-export const timed: { call: TimedCall } = { call: (_what, _timeoutUs, work) => work() };
+export const timed: { call: TimedCall } = { call: (_what, _limit, work) => work() };
 
 const warned = new Set<string>();
 const warningsMax = 1_000;

@@ -4,8 +4,9 @@ import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import { printable, truncated } from '../../kernel/text/plain-words.ts';
+import type { Micros } from '../../kernel/time.ts';
 import type { ModuleExports } from '../../kernel/user-code/modules.ts';
-import { asyncMistake, isPromise } from '../../kernel/user-code/user-calls.ts';
+import { asyncMistake, isPromise, timed } from '../../kernel/user-code/user-calls.ts';
 import { copyOf } from '../../kernel/values/plain-values.ts';
 import { coordinateMax, firstUnmergeable } from '../merging/merge.ts';
 import type { Range } from '../models/tensor-kinds.ts';
@@ -149,6 +150,8 @@ interface Trial {
   readonly count: number;
   readonly dimensions: number;
   readonly hasSenders: boolean;
+  /** The scenario's `limits.taskTimeout`. */
+  readonly timeoutUs?: Micros | undefined;
 }
 
 /** Whether a rule that works with `byzantine: 0` needs more updates, or treats them otherwise, with `byzantine: 1`. */
@@ -191,11 +194,14 @@ export function tryOwnRule(
     return { loss, accuracy: 1 - loss };
   });
 
+  const limit = { timeoutUs: trial.timeoutUs, inputBytes: trial.count * weights.byteLength };
   const run = (): { results: Float32Array[]; memory: Uint8Array } => {
     const memory = {};
     const shared = { byzantine, options, weights, senders, memory, score };
-    const runRound = (round: number, lastAggregate?: Float32Array): Float32Array =>
-      runOwnRule(file, exports, updates, { ...shared, round, lastAggregate, random: streamOf(seedKey(1 + round, 0)) });
+    const runRound = (round: number, lastAggregate?: Float32Array): Float32Array => {
+      const context = { ...shared, round, lastAggregate, random: streamOf(seedKey(1 + round, 0)) };
+      return timed.call(`the rule of ${file}`, limit, () => runOwnRule(file, exports, updates, context));
+    };
     const first = runRound(1);
     const results = isEmptyMemory(memory) ? [first] : [first, runRound(2, first)];
     return { results, memory: encodeMemory(memory) };

@@ -149,6 +149,7 @@ export function checkOwnModel(model: FileModel, data: Dataset, seed: number, tim
   const tensors = tensorsOf(model);
   if (!areEqual(start, ownFirstWeights(model, seed))) impure('firstWeights');
   const samples = drawBatch(data.labels.length, makeStream('purity'));
+  const limit = { timeoutUs, inputBytes: start.byteLength };
   for (const name of ['gradients', 'evaluate']) {
     const answer = (): { readonly loss: string; readonly gradient: Float32Array } => {
       const weights = start.slice();
@@ -159,7 +160,7 @@ export function checkOwnModel(model: FileModel, data: Dataset, seed: number, tim
           : objective.gradient(weights, samples, gradient, makeStream(name));
       return { loss: JSON.stringify(loss), gradient };
     };
-    const firstAnswer = timed.call(`\`${name}\` of ${pathOfModule(model.module)}`, timeoutUs, answer);
+    const firstAnswer = timed.call(`\`${name}\` of ${pathOfModule(model.module)}`, limit, answer);
     const secondAnswer = answer();
     if (firstAnswer.loss !== secondAnswer.loss || !areEqual(firstAnswer.gradient, secondAnswer.gradient)) impure(name);
   }

@@ -291,7 +291,8 @@ function importAndTryRule(
     const refusal = refusalOf(rule, updates);
     if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
     const count = Math.min(updates, Math.max(rule.least, 4 * rule.byzantine + 3, 50));
-    const trial = { count, dimensions: parameterCount(training.model), hasSenders: !hasBuckets(rule) };
+    const dimensions = parameterCount(training.model);
+    const trial = { count, dimensions, hasSenders: !hasBuckets(rule), timeoutUs: input.taskTimeoutUs };
     if (raw.byzantine === 'auto' && dependsOnByzantine(rule, exports, trial)) {
       const remedy = 'write how many attackers it must tolerate, or 0 for none';
       throw new SectionRefused(`the rule of ${named.file} depends on byzantine: ${remedy}`, ['byzantine']);

@@ -89,7 +89,8 @@ function fittedModel(
   }
   if (isModulePath(model)) {
     const source = { name: 'file', module: input.module(model).id, ...fittedTo(data) } as const;
-    const whole = timed.call(`\`firstWeights\` of ${model}`, input.taskTimeoutUs, () => fileModelOf(source, seed));
+    const limit = { timeoutUs: input.taskTimeoutUs, inputBytes: 0 };
+    const whole = timed.call(`\`firstWeights\` of ${model}`, limit, () => fileModelOf(source, seed));
     const own = withBase(whole, seed, sha256Pure, drawnInBase !== true);
     checkOwnModel(own, data, seed, input.taskTimeoutUs);
     return privacy === undefined ? own : withProbedKinds(own, data, seed);
