@@ -63,7 +63,8 @@ function findMaxima(dy: tf.Tensor, input: tf.Tensor, attrs: tf.AvgPool3DGradAttr
         let best = start + pixels[0]! * channels;
         for (let pixel = 1; pixel < pixels.length; pixel += 1) {
           const position = start + pixels[pixel]! * channels;
-          if (values[position]! >= values[best]!) best = position;
+          // A processor cannot predict this choice, so a product is faster than a branch.
+          best += (position - best) * Number(values[position]! >= values[best]!);
         }
         positions[place] = best;
         place += 1;
