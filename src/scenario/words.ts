@@ -43,7 +43,10 @@ const NodesOfRole = Schema.Union([
 ]).annotate({ description: 'A number of nodes, or their indices.' });
 
 const limitWords = Schema.Struct({
-  virtualTime: described(optional(DurationUs), 'Maximum virtual time, up to ten days. The default of 1h grows by an hour for each 16 MiB of the largest model or data set.'),
+  virtualTime: described(
+    optional(DurationUs),
+    'Maximum virtual time, up to ten days. The default of 1h grows by an hour for each 16 MiB of the largest model or data set.',
+  ),
   stalledAfter: optional(
     Schema.Union([...DurationUsOrOff.members, Schema.Literal('certain')]).annotate({
       description:

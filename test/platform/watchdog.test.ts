@@ -43,7 +43,11 @@ describe('the watchdog', () => {
   });
 
   test('an endless task is named, and a later endless step is still stuck', () => {
-    const job = withTimeLimit({ ...ready, answer: endless }, requestOf(1, { hasOwnCode: true, timeoutUs: 50_000 }), true);
+    const job = withTimeLimit(
+      { ...ready, answer: endless },
+      requestOf(1, { hasOwnCode: true, timeoutUs: 50_000 }),
+      true,
+    );
     expect(() => job.answer()).toThrow(
       'the task fit of worker-01 did not end within 0.05 s. If that is no endless loop, raise limits.taskTimeout',
     );

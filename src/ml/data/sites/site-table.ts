@@ -9,7 +9,14 @@ import { isNamedForPersons } from '../persons/person-column.ts';
 import { columnNamed } from '../table/layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from '../table/named-columns.ts';
 import type { TableOptions } from '../table/reading.ts';
-import { isText, namesJson, openTableFile, readTypedTable, type TableFile, type TableSource } from '../table/table-file.ts';
+import {
+  isText,
+  namesJson,
+  openTableFile,
+  readTypedTable,
+  type TableFile,
+  type TableSource,
+} from '../table/table-file.ts';
 import { textOfCell, type TypedColumn } from '../table/typed-table.ts';
 import { withUsedColumns } from '../table/used-columns.ts';
 import { visibleText } from '../table/values.ts';

@@ -183,7 +183,9 @@ function computingUsOfRound(input: TransferInput): Micros {
   const { largestBytes: shardBytes } = transferOfShards(input);
   const ofModel = 3 * forwardOperations(model) * samplesInBytes(shardBytes, inputsOf(model));
   const work = localEpochs * Math.max(ofModel, operationsPerByteMin * shardBytes);
-  return work < longWorkMin ? 0 : Math.ceil(Math.min(allowanceSecondsMax * microsPerSecond, work / slowOperationsPerUs));
+  return work < longWorkMin
+    ? 0
+    : Math.ceil(Math.min(allowanceSecondsMax * microsPerSecond, work / slowOperationsPerUs));
 }
 
 const transferOfUpdate = (input: TransferInput): TimedTransfer =>
