@@ -43,9 +43,9 @@ function expectOthersKept({ name, lines, line, damaged, options }: Damage): void
   try {
     after = readRows(name, lines.with(line - 1, damaged).join('\n'), options);
   } catch (error) {
-    if (!(error instanceof DatasetRefused)) throw error;
-    expect(error.message).toMatch(new RegExp(`^${name}(?::|, row )${line}: `, 'u'));
-    return;
+    const namesLine = new RegExp(`^${name}(?::|, row )${line}: `, 'u');
+    if (error instanceof DatasetRefused && namesLine.test(error.message)) return;
+    throw error;
   }
   before.delete(line);
   after.delete(line);

@@ -58,11 +58,12 @@ it('reads the tables of pandas and PyArrow', async (context) => {
 
   // Row 9 does not consent, and the rows 3, 5 and 7 have gaps.
   const kept = range(30).filter((row) => ![3, 5, 7, 9].includes(row));
-  const featuresOf = (row: number): number[] => [
-    ...[20 + ((row * 7) % 31), row / 4, 0 - row, Number(row % 3 === 0), Number(row % 5 === 0), row % 6],
-    ...range(3).map((town) => Number(row % 3 === town)),
-    ...[row % 7, row / 2],
-  ];
+  const featuresOf = (row: number): number[] =>
+    [
+      [20 + ((row * 7) % 31), row / 4, 0 - row, Number(row % 3 === 0), Number(row % 5 === 0), row % 6],
+      range(3).map((town) => Number(row % 3 === town)),
+      [row % 7, row / 2],
+    ].flat();
   for (const format of ['jsonl', 'parquet']) {
     const whole = (name: string, ignore: string[] = []) =>
       read({ dataset: `${format}:${name}.${format}`, testData: `${name}.${format}`, features: 'raw', ignore }, folder);

@@ -8,7 +8,7 @@ import { fitVirtualTime, virtualTimeDefaultUs } from '../../../../src/scenario/r
 const table = { dataset: 'csv:rows.csv', model: 'mlp', batch: 32, localEpochs: 2 };
 
 function workOf(written: Record<string, string | number>, shardRows: number) {
-  const input = { isWritten: ([, key]) => key! in written } as DefaultsInput;
+  const input = { isWritten: ([, key]) => Object.hasOwn(written, key!) } as DefaultsInput;
   return chooseWork(withAutomaticWork({ ...table, ...written }, input), shardRows);
 }
 
