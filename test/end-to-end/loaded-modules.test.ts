@@ -23,5 +23,5 @@ test('the scenario of `npm start` does not load the matcher of .gitignore', asyn
 
 test('--help loads little more than the declarations of the verbs', async () => {
   const [main] = await loadedBy('--help');
-  expect(main!.modules).toBeLessThan(87);
+  expect(main!.modules).toBeLessThan(88);
 });

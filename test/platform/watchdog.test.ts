@@ -13,20 +13,23 @@ const requestOf = (work: number, limit: TaskLimit) => ({
   input: null,
   asker: { node: 'worker-01', ...limit },
 });
-const sleep = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+
+function spin(ms: number): void {
+  for (const start = performance.now(); performance.now() - start < ms;);
+}
 
 /** The limit under which a task is computed that takes `taskMs`, and is asked for `waitMs` into a slice. */
 async function limitOf(request: TaskRequest, { taskMs = 0, waitMs = 0 } = {}): Promise<number> {
   let secondsMax = 0;
   const answer = () => {
-    sleep(taskMs);
+    spin(taskMs);
     secondsMax = stuckStep.secondsMax;
     return { result: null };
   };
   const job = withTimeLimit({ ...ready, answer }, request, false);
   // A guided search asks for the promise within its slice.
   await watched(() => {
-    sleep(waitMs);
+    spin(waitMs);
     return job.answer() ?? job.ready();
   });
   return secondsMax;

@@ -171,7 +171,7 @@ describe('loading a scenario file', () => {
     );
     writeFileSync(join(folder, 'bytes.yaml'), new Uint8Array([0xff, 0xfe, 0x00]));
     expect(await problemOf(join(folder, 'bytes.yaml'))).toMatch(
-      /is not UTF-16LE text: found the byte 0x00; save the file as UTF-8$/u,
+      /is not UTF-16LE text: found the byte 0xFF; save the file as UTF-8$/u,
     );
     writeFileSync(join(folder, 'large.yaml'), 'x'.repeat(1_048_577));
     expect(await problemOf(join(folder, 'large.yaml'))).toMatch(/is larger than 1048576 bytes$/u);

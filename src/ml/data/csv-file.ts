@@ -94,6 +94,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     hasTargets || outputs.length === 0
       ? { names: [], counts: [], labels: new Uint8Array(kept.rows.length) }
       : classesOf(cells, layout, kept.rows);
+  if (options.verbatim?.includes(cells.columns[layout.label]!) !== true) refuseStrayLabel(cells, classes, kept.rows);
   const columns = withCategoriesIn(kept.rows, ofAllRows, cells);
   const trained = kept.rows.filter((row) => row < trainingRows);
   const filled = options.missing === 'fill' ? countGaps(cells, columns, kept.rows) : undefined;
@@ -266,6 +267,8 @@ function keptRows(
   const learned = outputs.map((at) => ({ at, gaps: gapsOf(cells.texts[at], predict === 'numbers') }));
   const texts = table.prose.length > 0 ? listNeededTexts(features, predict) : [];
   const required = missing === 'fill' || texts.length > 0 ? learned : [...learned, ...features];
+  const hasGapAt = (one: Pick<Feature, 'at' | 'gaps'>, row: number): boolean =>
+    one.gaps.has(cells.texts[one.at]!.at(row));
   const inTests = required.filter(({ at }) => cells.texts[at] !== undefined);
   const needed =
     client === undefined ? inTests : [...inTests, { at: client, gaps: gapsOf(cells.texts[client], false) }];
@@ -274,7 +277,7 @@ function keptRows(
   let firstGapLine = 0;
   for (let row = 0; row < cells.rows; row += 1) {
     if (excluded.has(row)) continue;
-    const hasGap = (one: Pick<Feature, 'at' | 'gaps'>): boolean => one.gaps.has(cells.texts[one.at]!.at(row));
+    const hasGap = (one: Pick<Feature, 'at' | 'gaps'>): boolean => hasGapAt(one, row);
     const lacking = (row < trainingRows ? needed : inTests).filter(hasGap);
     if (texts.every(hasGap)) lacking.push(...texts);
     if (lacking.length === 0) rows.push(row);
@@ -302,7 +305,11 @@ function keptRows(
         ? ''
         : `training.ignore: [${quoted(worst)}] leaves the column out, training.missing: fill fills the gaps, `;
     const lost = `values are missing in ${withGaps} of ${cells.rows} rows, most in column ${quoted(worst)} (${count})`;
-    throw new DatasetRefused(where, `${lost}: ${fix}training.missing: skip goes on without those rows`);
+    // If a single row has that column, the slip is in that row.
+    const filled = needed.find(({ at }) => cells.columns[at] === worst && count === cells.rows - 1);
+    const loneRow = filled && Array.from({ length: cells.rows }).findIndex((_, row) => !hasGapAt(filled, row));
+    const place = loneRow === undefined ? where : cells.placeOf(cells.lineOf(loneRow));
+    throw new DatasetRefused(place, `${lost}: ${fix}training.missing: skip goes on without those rows`);
   }
   return { rows: Uint32Array.from(rows), withGaps, gaps: Object.fromEntries(gaps), firstGapLine };
 }
@@ -374,6 +381,20 @@ function notesOnFilling(filled: TableReading['rowsFilled']): string[] {
   const where = Object.entries(filled.columns).map(([column, count]) => `${quoted(column)} (${count})`);
   const more = where.length > 5 ? ` and ${where.length - 5} more` : '';
   return [`Gaps are filled in ${filled.rows} of ${filled.of} rows: ${where.slice(0, 5).join(', ')}${more}.`];
+}
+
+/** In fewer rows, a true class may well occur only once. */
+const strayLabelRowsMin = 20;
+
+/** A single word among numbers is a slip. As a class, it would also renumber the others. Throws `DatasetRefused`. */
+function refuseStrayLabel(cells: TableCells, { names, counts, labels }: Classes, rows: Uint32Array): void {
+  const [word, ...others] = names.filter((name) => Number.isNaN(Number(name)));
+  if (word === undefined || others.length > 0 || names.length < 3 || rows.length < strayLabelRowsMin) return;
+  const stray = names.indexOf(word);
+  if (counts[stray] !== 1) return;
+  const remedy = 'correct it, or name the column under training.verbatim if it is a class';
+  const place = cells.placeOf(cells.lineOf(rows[labels.indexOf(stray)]!));
+  throw new DatasetRefused(place, `the label ${quoted(word)} is the only one that is no number: ${remedy}`);
 }
 
 /** If more numeric labels than this occur only once, the column is probably a quantity and not a class. */

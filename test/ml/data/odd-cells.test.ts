@@ -14,10 +14,12 @@ function readRows(name: string, content: string, options: OwnOptions): Map<numbe
     if (table.readTexts !== undefined) return [...table.readTexts(row)];
     table.readRow(row, values);
     let slot = 0;
-    return table.reading.features.map(({ column, kind, texts }) => {
+    const named = table.reading.features.map(({ column, kind, texts }) => {
       const own = values.slice(slot, (slot += kind === 'texts' ? texts.length : 1));
       return [column, kind === 'number' ? own[0] : texts[kind === 'texts' ? own.indexOf(1) : own[0]!]];
     });
+    // In JSON Lines, a key that the first row lacks comes later.
+    return named.toSorted(([a], [b]) => (a! < b! ? -1 : 1));
   };
   return new Map(
     Array.from(table.labels, (label, row) => {
@@ -34,16 +36,18 @@ interface Damage {
   readonly line: number;
   readonly damaged: string;
   readonly options: OwnOptions;
+  /** Set where the file is damaged in each way of quoting, so that the refusal may name the line of another way. */
+  readonly isUnclear?: boolean;
 }
 
-function expectOthersKept({ name, lines, line, damaged, options }: Damage): void {
+function expectOthersKept({ name, lines, line, damaged, options, isUnclear }: Damage): void {
   const before = readRows(name, lines.join('\n'), options);
   expect(before.size).toBe(rowCount);
   let after: typeof before;
   try {
     after = readRows(name, lines.with(line - 1, damaged).join('\n'), options);
   } catch (error) {
-    const namesLine = new RegExp(`^${name}(?::|, row )${line}: `, 'u');
+    const namesLine = new RegExp(`^${name}(?::|, row )${isUnclear ? '\\d+' : line}: `, 'u');
     if (error instanceof DatasetRefused && namesLine.test(error.message)) return;
     throw error;
   }
@@ -84,7 +88,14 @@ test('in CSV and TSV', () => {
     const lines = [...title, [...names, label].join(separator), ...rows.map((at) => cellsOf(at).join(separator))];
     const damaged = cellsOf(row).toSpliced(column % (names.length + 1), 1, ...(cell === undefined ? [] : [cell]));
     const options = isText ? { text: [names[0]!] } : {};
-    expectOthersKept({ name: 'a.csv', lines, line: title.length + row + 2, damaged: damaged.join(separator), options });
+    expectOthersKept({
+      name: 'a.csv',
+      lines,
+      line: title.length + row + 2,
+      damaged: damaged.join(separator),
+      options,
+      isUnclear: separator === '\t' && names.includes('note'),
+    });
   });
   fc.assert(property, { numRuns: 400 });
 });

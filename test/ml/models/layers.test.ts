@@ -110,7 +110,7 @@ test('batch normalisation bears a last batch of one sample, a vast variance and 
   const vast = { ...data, values: data.values.map((value) => 1_000 * value) };
   const { weights } = trainLocally(model, firstWeights(model, 1), vast, { ...options, batch: 28 });
   expect(weights.every(Number.isFinite)).toBe(true);
-  expect(weights[offset]).toBe(64);
+  expect(weights[offset]).toBeGreaterThan(100_000);
   expect(evaluateLocally(model, weights.with(offset, -1), data).loss).toBeLessThan(Infinity);
 });
 

@@ -2,7 +2,7 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { addChainedOperations } from './chained-operations.ts';
 import { mendEngine } from './gradients/engine.ts';
-import { completeKernels } from './kernels/complete-kernels.ts';
+import { completeKernels } from './kernels/complete.ts';
 import { guardHeap } from './kernels/heap.ts';
 
 let started: Promise<void> | undefined;

@@ -54,8 +54,9 @@ export function layoutOf(
   textColumns: readonly string[] = [],
 ): Layout {
   const hasProse = textColumns.length > 0;
-  let problem: DatasetRefused | undefined;
-  const read = (separator: Separator): Row[] => firstRows(name, pieces, separator, (error) => (problem ??= error));
+  const problems = new Map<Separator, DatasetRefused>();
+  const read = (separator: Separator): Row[] =>
+    firstRows(name, pieces, separator, (error) => problems.set(separator, error));
   const declaredSeparator = /^\uFEFF?"?sep=(.)/iu.exec(read('comma')[0]?.fields.join(',') ?? '')?.[1];
   const names = typeof askedLabel !== 'string' ? ['label'] : /^\d+$/u.test(askedLabel) ? [] : [folded(askedLabel)];
   const readings = (Object.keys(separators) as Separator[])
@@ -67,6 +68,7 @@ export function layoutOf(
     .map((separator) => ({
       separator,
       rows: read(separator).filter(({ fields }) => declaredSeparator === undefined || !/^sep=/iu.test(fields[0]!)),
+      isCutShort: problems.has(separator),
     }));
   if (readings[0] === undefined) {
     throw new DatasetRefused(
@@ -75,11 +77,12 @@ export function layoutOf(
     );
   }
   if (readings.every(({ rows }) => rows.length === 0)) {
-    throw problem ?? new DatasetRefused(name, 'is empty; a table was expected');
+    throw [...problems.values()][0] ?? new DatasetRefused(name, 'is empty; a table was expected');
   }
   // The numbers of a single column may have decimal commas, so only its header shows that the file has one column.
   const lines = readings.find(({ separator }) => separator === 'tab')?.rows ?? [];
-  if (askedLabel === null && isSingleColumn(lines)) return withColumns(name, 'tab', lines, lines[0], 1, askedLabel);
+  const isSingle = askedLabel === null && !problems.has('tab') && isSingleColumn(lines);
+  if (isSingle) return withColumns(name, 'tab', lines, lines[0], 1, askedLabel);
 
   // A first row that names a text column is the header, whatever the texts below it hold.
   const textNames = textColumns.map(folded);
@@ -94,13 +97,19 @@ export function layoutOf(
     }
   }
 
-  const single = hasProse ? findSingleColumnOfProse(readings) : undefined;
+  const isHeader = ({ fields }: Row): boolean => fields.length > 1 && namesAny(fields, textNames);
+  const hasLaterHeader = readings.some(({ rows }) => rows.some(isHeader));
+  const single = hasProse && !hasLaterHeader ? findSingleColumnOfProse(readings) : undefined;
   if (single !== undefined) {
     const layout = withColumns(name, single.separator, single.rows, single.rows[0], 1, null);
     return askedLabel === null ? layout : { ...layout, label: labelIn(name, layout.columns, [], askedLabel) };
   }
 
-  const readingWithLabel = readings.find((reading) => namesLabel(reading, readings, names, hasProse));
+  // A title such as "Class list" names no column, so the other usual names do not count between spaces.
+  const namesUsualLabel = (reading: Reading): boolean =>
+    askedLabel === undefined && reading.separator !== 'spaces' && namesLabel(reading, readings, labelNames, hasProse);
+  const readingWithLabel =
+    readings.find((reading) => namesLabel(reading, readings, names, hasProse)) ?? readings.find(namesUsualLabel);
   const { separator, rows } = readingWithLabel ?? mostRegular(readings);
   const width = usualWidth(rows);
   if (width < 2 && readingWithLabel === undefined) {
@@ -201,7 +210,12 @@ function usualWidth(rows: readonly Row[]): number {
   )[0];
 }
 
-type Reading = { readonly separator: Separator; readonly rows: readonly Row[] };
+interface Reading {
+  readonly separator: Separator;
+  readonly rows: readonly Row[];
+  /** Whether a stray quote has ended the rows early. */
+  readonly isCutShort: boolean;
+}
 
 /** The share of the rows that have the usual number of fields; 0 if that number is 1. */
 function regularity({ rows }: Reading): number {
@@ -229,6 +243,9 @@ function namesLabel(reading: Reading, all: readonly Reading[], names: readonly s
 
   const best = Math.max(...all.filter((other) => other !== reading).map(regularity), 0);
   if (separator === 'spaces' && best >= titledRegularityMin) return false;
+  // Its few rows say nothing of its regularity, and the full read names the line of the quote.
+  if (reading.isCutShort && separator !== 'spaces' && naming[0] === rows.find(({ fields }) => fields.length > 1))
+    return true;
   const width = usualWidth(rows);
   return regularity(reading) >= best - regularityMargin && naming.some((row) => filledCells(row).length <= width);
 }
@@ -268,7 +285,7 @@ function headerOf(rows: readonly Row[], width: number, names: readonly string[])
   // A cell may equal a column's name, so a row with numbers or recurring values can be the header only if it is the first.
   const isData = (row: Row): boolean => row.fields.some(isNumber) || hasRecurringCells(row, filledRows);
   const naming = rows.filter(({ fields }) => fields.length > 1 && namesAny(fields, [...names, ...labelNames]));
-  const mayName = naming.filter((row) => row === filledRows[0] || !isData(row));
+  const mayName = naming.filter((row) => row === filledRows[0] || (!isData(row) && filledCells(row).length <= width));
   const rowWithLabel =
     mayName.find(({ fields }) => namesAny(fields, names)) ??
     mayName.find(({ fields }) => fields.length >= width - 1 && namesAny(fields, labelNames));

@@ -48,6 +48,8 @@ function findJoinedLines(text: TableText, fromLine: number): number | undefined 
     for (const { line, fields } of rowsOf('', text.pieces(), 'tab')) {
       if (line < fromLine || isBlank(fields)) continue;
       width ??= fields.length;
+      // A remark, such as the source of the table, does not make it invalid.
+      if (fields.length === 1 && width > 1 && !fields[0]!.includes('\n')) continue;
       if (fields.length !== width) return undefined;
       if (fields.some((field) => field.includes('\n'))) joined ??= line;
     }

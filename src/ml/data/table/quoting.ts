@@ -60,12 +60,23 @@ function* quoteTabbedFields(text: TableText): Generator<string> {
   }
 }
 
-/** Takes the quotes in the lines above the first separator as characters. A comma before a space is no separator. */
+/** The lines above the first match are titles. A comma before a space is no separator. */
+const separatorPattern = /[;\t|]|,\S/u;
+
+function hasQuotedTitle(text: TableText): boolean {
+  for (const line of splitLines(text)) {
+    if (separatorPattern.test(line)) break;
+    if (line.includes('"')) return true;
+  }
+  return false;
+}
+
+/** Makes one field without inner quotes of each title. */
 function* quoteTitles(text: TableText): Generator<string> {
   let isTitle = true;
   for (const line of splitLines(text)) {
-    isTitle &&= !/[;\t|]|,\S/u.test(line);
-    yield isTitle && line.includes('"') ? quote(line) : line;
+    isTitle &&= !separatorPattern.test(line);
+    yield isTitle && line.includes('"') ? quote(line.replaceAll('"', "'")) : line;
   }
 }
 
@@ -199,6 +210,16 @@ const lineOf = ({ file }: DatasetRefused): number => Number(/:(\d+)$/u.exec(file
 
 /** The text with the quoting of RFC 4180. Throws `DatasetRefused` if no reading is valid, or two differ. */
 export function withUsualQuoting(table: WrittenTable): TableText {
+  try {
+    return chooseReading(table);
+  } catch (error) {
+    // The quotes of a title need not follow the way of the table.
+    if (!(error instanceof DatasetRefused) || !hasQuotedTitle(table.text)) throw error;
+    return chooseReading({ ...table, text: rewritten(table.text, quoteTitles) });
+  }
+}
+
+function chooseReading(table: WrittenTable): TableText {
   const { name, text } = table;
   const { hasOpenField, hasEscapes } = searchQuotes(name, text);
   if (!hasOpenField && !hasEscapes) return text;
@@ -216,8 +237,8 @@ export function withUsualQuoting(table: WrittenTable): TableText {
   // The rules of free text refuse a line that is a part of a row, so that no quoted text is torn apart.
   const isTabbed = hasMostlyTabs(text);
   const literal = tryReading({ ...table, hasProse: table.hasProse || isTabbed }, withLiteralQuotes(text));
-  const hasSameColumns = !quoted.layout || quoted.layout.columns.length === literal.layout?.columns.length;
-  if (literal.layout && hasSameColumns && (!isTabbed || literal.layout.separator === 'tab')) return literal.text;
+  const keepsColumns = !quoted.layout || quoted.layout.columns.length === literal.layout?.columns.length;
+  if (literal.layout && keepsColumns && (!isTabbed || literal.layout.separator === 'tab')) return literal.text;
   if (quoted.layout) return quoted.text;
 
   // The reading that came furthest is the likeliest, so its problem is the real one.

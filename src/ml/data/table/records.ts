@@ -120,7 +120,9 @@ function* filledRowsOf(
     }
 
     const fits = fields.length === width || (fields.length > width && isBlank(fields.slice(width)));
-    const isComment = first.startsWith('#') && (!fits || isCommentAmong(numbersAhead, first));
+    // A comment may have many commas. With too many tabs, it is a row that begins with a value such as #ff0000.
+    const isTorn = layout.separator === 'tab' && !fits && fields.length > width;
+    const isComment = first.startsWith('#') && !isTorn && (!fits || isCommentAmong(numbersAhead, first));
     if (isComment || (!fits && isRemark(fields))) {
       if (!isComment) onLoneText?.(row);
       onRemark?.(line);

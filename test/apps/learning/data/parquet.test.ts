@@ -31,9 +31,10 @@ it('reads each kind of column, or says that it is left out', async () => {
     at,
     at + 0.5,
     2 * at,
+    at,
   ];
   expect(valuesOf(train)).toEqual(range(10).flatMap(rowOf).map(Math.fround));
-  expect(notes).toContain('left out: "scan", "visits", "home"');
+  expect(notes).toContain('left out: "scan", "visits"');
   expect(notes).toContain('"day" is left out');
   expect(notes).toContain('4 of 24 rows');
 });
@@ -196,7 +197,7 @@ function patched(from: string, to: string, part: 'page' | 'footer'): Buffer {
 
 it.each([
   ['it has 11,000,000 rows', fixture('parquet/many-rows.parquet')],
-  ['it has 68,000,000 values', fixture('parquet/many-items.parquet')],
+  ['it has 270,000,000 values', fixture('parquet/many-items.parquet')],
   ['states 1000000 values for a column whose pages hold 20000', patched('c0b802', '80897a', 'footer')],
   ['list more than 2000000 items', patched('191c191c26001c', '19fc8087a70e1c', 'footer')],
   ['a page of more than 128 MiB', patched('15061508', '150615feffffff07', 'page')],

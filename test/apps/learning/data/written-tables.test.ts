@@ -35,7 +35,8 @@ const texts = [
   'a nail of 5"',
   'C:\\files\\',
   'print("a\\"b\\\\")',
-  'one\n\n"two",\tthree\n# four',
+  'one\n\n"two", three\n# four',
+  'five\tsix',
   '""',
 ];
 const titles = ['', 'Notes of March\n', '# exported today, by us\n# version 2\n\n', '"Quality" notes, March\n'];

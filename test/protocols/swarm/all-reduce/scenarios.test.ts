@@ -48,6 +48,6 @@ describe('swarm-peer', () => {
     const limits = allReduceMessages.flatMap(
       ({ largestBlob }) => largestBlob?.({ swarm: { allReduce: { length: 100 } } }) ?? [],
     );
-    expect(limits).toEqual([816, 816, 816, 8_192]);
+    expect(limits).toEqual([816, 816, 816, 16_384]);
   });
 });

@@ -5,7 +5,7 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { padImages } from '../gradients/convolutions.ts';
 import { countTo, productTermsMax, termsMax, type Substitute, type Substitutes } from '../gradients/kernel-call.ts';
-import { narrow } from './exact-kernels.ts';
+import { narrow } from './double-precision.ts';
 import { viewOf } from './heap.ts';
 
 const { parseAxisParam, sizeFromShape } = tf.util;

@@ -6,7 +6,7 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { mapInputs } from '../gradients/kernel-call.ts';
 import { argumentChecks } from './argument-checks.ts';
-import { makeExact } from './exact-kernels.ts';
+import { makeExact } from './double-precision.ts';
 import { substitutes } from './substitutes.ts';
 import { countingKernels, fractionalKernels, makeTrustCheck } from './trusted-calls.ts';
 
