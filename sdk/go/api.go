@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input ae55eeffba6090e8877f137b6858070b97f35367fc3e4a40689f19e9257839c9.
+// Written by `npm run freeze` from the input b4183929d23dfd99f896c460ae70e38d5336ea58f38f9c0389fe543d1c4a14b1.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -15917,10 +15917,11 @@ type MarketModelResponse struct {
 						Recall    float64  `json:"recall"`
 						Share     float64  `json:"share"`
 					} `json:"rareClass,omitempty"`
-					Round   int64   `json:"round"`
-					Samples float64 `json:"samples"`
-					Sites   int64   `json:"sites"`
-					Trivial *struct {
+					Round        int64   `json:"round"`
+					Samples      float64 `json:"samples"`
+					ScoredTokens *int64  `json:"scoredTokens,omitempty"`
+					Sites        int64   `json:"sites"`
+					Trivial      *struct {
 						Accuracy float64  `json:"accuracy"`
 						Class    *string  `json:"class,omitempty"`
 						Loss     *float64 `json:"loss,omitempty"`
@@ -16029,10 +16030,11 @@ func (r MarketModelResponse) GetJSON200() *struct {
 					Recall    float64  `json:"recall"`
 					Share     float64  `json:"share"`
 				} `json:"rareClass,omitempty"`
-				Round   int64   `json:"round"`
-				Samples float64 `json:"samples"`
-				Sites   int64   `json:"sites"`
-				Trivial *struct {
+				Round        int64   `json:"round"`
+				Samples      float64 `json:"samples"`
+				ScoredTokens *int64  `json:"scoredTokens,omitempty"`
+				Sites        int64   `json:"sites"`
+				Trivial      *struct {
 					Accuracy float64  `json:"accuracy"`
 					Class    *string  `json:"class,omitempty"`
 					Loss     *float64 `json:"loss,omitempty"`
@@ -20026,10 +20028,11 @@ func ParseMarketModelResponse(rsp *http.Response) (*MarketModelResponse, error) 
 							Recall    float64  `json:"recall"`
 							Share     float64  `json:"share"`
 						} `json:"rareClass,omitempty"`
-						Round   int64   `json:"round"`
-						Samples float64 `json:"samples"`
-						Sites   int64   `json:"sites"`
-						Trivial *struct {
+						Round        int64   `json:"round"`
+						Samples      float64 `json:"samples"`
+						ScoredTokens *int64  `json:"scoredTokens,omitempty"`
+						Sites        int64   `json:"sites"`
+						Trivial      *struct {
 							Accuracy float64  `json:"accuracy"`
 							Class    *string  `json:"class,omitempty"`
 							Loss     *float64 `json:"loss,omitempty"`

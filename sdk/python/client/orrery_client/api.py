@@ -1635,6 +1635,7 @@ class MarketModelResultResultEvaluationRareClass(_MarketModelResultResultEvaluat
 
 class _MarketModelResultResultEvaluation(TypedDict, total=False):
     unit: Literal["person"]
+    scoredTokens: int
     loss: float
     accuracy: float
     accuracyMargin: float
