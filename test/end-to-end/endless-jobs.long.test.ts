@@ -32,7 +32,7 @@ export const device = role('device', {
   protocol: protocol('steps', { messages: {}, observations: { done: {} } }),
   tasks: [count],
   start: (node) => node.compute('steps/count', 'first', {}),
-  computed: (_, node) => node.finish(),
+  on: { computed: (_, node) => node.finish() },
 });`;
 
 const training = { dataset: 'digits', model: 'softmax', rounds: 1 };

@@ -24,6 +24,7 @@ const saveNext = (node) => {
 };
 export const keeper = role('keeper', {
   protocol: protocol('keeping', { messages: {}, observations: { resumed: { count: Schema.Int } } }),
+  concludes: true,
   disk: { notes: records() },
   state: { count: 0 },
   start(node, { notes }) {
@@ -31,12 +32,14 @@ export const keeper = role('keeper', {
     node.observe('resumed', { count: notes.size });
     saveNext(node);
   },
-  saved(_, node) {
-    node.set({ count: node.state.count + 1 });
-    saveNext(node);
-  },
-  saveFailed({ reason }) {
-    throw new Error(reason);
+  on: {
+    saved(_, node) {
+      node.set({ count: node.state.count + 1 });
+      saveNext(node);
+    },
+    saveFailed({ reason }) {
+      throw new Error(reason);
+    },
   },
 });`;
 
@@ -48,7 +51,7 @@ export const hoarder = role('hoarder', {
   start: (node) => node.after('1ms', 'tick'),
   timers: {
     tick(node) {
-      kept.push(new Array(2_000).fill(0.5));
+      kept.push(new Array(100).fill(0.5));
       node.after('1ms', 'tick');
     },
   },

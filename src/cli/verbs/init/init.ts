@@ -46,6 +46,7 @@ const npmrcOfCheckout = '; Build and copy the checkout of Orrery, instead of lin
 const unwritable = (given: string, error: unknown): CommandRefused =>
   new CommandRefused(
     `The project cannot be written to ${given} (${(error as Error).message}). Name a writable folder.`,
+    { cause: error },
   );
 
 /** Writes a project in Python. Its template.json has the commands to run `next`. */
