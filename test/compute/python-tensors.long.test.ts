@@ -114,7 +114,8 @@ test('two processes train every type of tensor of one PyTorch module, and PyTorc
   const script = `import json, sys, numpy, train
 from orrery_trainer import load_weights, weights_of
 net, given = train.Net(), json.load(sys.stdin)
-load_weights(net, {name: numpy.float32(given[name]).reshape(array.shape) for name, array in weights_of(net).items()})
+shapes = {name: array.shape for name, array in weights_of(net).items()}
+load_weights(net, {name: numpy.float32(values).reshape(shapes[name]) for name, values in given.items()})
 print(json.dumps([net.filter[0].imag.item(), net.steps.item()]))`;
   const env = { ...process.env, PYTHONPATH: join(repositoryRoot, 'sdk/python'), PYTHONDONTWRITEBYTECODE: '1' };
   const loaded = execFileSync(python, ['-c', script], {

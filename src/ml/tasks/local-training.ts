@@ -363,6 +363,7 @@ function makeResult(
       : updateByStrategy(strategy, input, begun, trained, context);
   const optimizerState =
     carried === undefined ? null : { moments: writeVectors(carried.moments, context), steps: carried.steps };
+  const tokens = trained.scoredTokens === undefined ? {} : { scoredTokens: trained.scoredTokens };
   const result = {
     samples: begun.samples,
     loss,
@@ -370,7 +371,7 @@ function makeResult(
     ...(input.addsWeights === true && { weights: writeVectors([trained.weights], context) }),
     ...(keptByTrainer && { kept: { ...sent.kept, trainer: context.write(keptByTrainer) } }),
     ...(input.isReported === true && {
-      report: { loss, accuracy, metrics: trained.metrics ?? {}, unmeasured: trained.unmeasured ?? [] },
+      report: { loss, accuracy, metrics: trained.metrics ?? {}, unmeasured: trained.unmeasured ?? [], ...tokens },
     }),
     ...(input.optimizerState !== undefined && { optimizerState }),
   };

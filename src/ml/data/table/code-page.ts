@@ -48,7 +48,8 @@ function wordsOf(text: string): string[] {
 export function guessCodePage(bytes: Uint8Array, clues: CodePageClues): CodePageGuess {
   const { knownTexts = [], declaredTexts = [], isPrivate = false } = clues;
   if (typeof process === 'undefined') return { whyNone: 'and a browser reads no older encoding' };
-  const utf8Cell = findUtf8Cell(bytes, isPrivate);
+  const known = new Set(knownTexts.flatMap(wordsOf));
+  const utf8Cell = findUtf8Cell(bytes, known, isPrivate);
   if (utf8Cell !== undefined) return { whyNone: `but line ${lineOf(utf8Cell, bytes)} is UTF-8` };
   const sample = sampleOf(bytes);
 
@@ -57,7 +58,6 @@ export function guessCodePage(bytes: Uint8Array, clues: CodePageClues): CodePage
   const options = { includeEncodings: [...codePages.values()], compatNames: false, ignoreThreshold: true };
   const guesses = (load('jschardet') as { chardet: typeof chardet }).chardet.detectAll(sample, options);
 
-  const known = new Set(knownTexts.flatMap(wordsOf));
   const readings = Array.from(codePages, ([page, name]) => {
     const text = decode(sample, page);
     const confidence = guesses.find(({ encoding }) => encoding === name)?.confidence ?? 0;
@@ -97,16 +97,17 @@ function* cellsOutsideAscii(bytes: Uint8Array): Generator<Uint8Array> {
 }
 
 /** A cell in UTF-8, which every page would garble. */
-function findUtf8Cell(bytes: Uint8Array, isPrivate: boolean): Uint8Array | undefined {
+function findUtf8Cell(bytes: Uint8Array, knownWords: ReadonlySet<string>, isPrivate: boolean): Uint8Array | undefined {
   const { isUtf8 } = process.getBuiltinModule('node:buffer');
   let first: Uint8Array | undefined;
   let balance = 0;
   for (const cell of cellsOutsideAscii(bytes)) {
     const isValid = isUtf8(cell);
-    // A short word, such as 女 in GB18030 or Ні in Windows-1251, is valid UTF-8 by chance. It counts only if three of
-    // four cells are valid.
+    // A short word, such as 女 in GB18030 or Ні in Windows-1251, is valid UTF-8 by chance. It counts only if it is a
+    // known word, or if three of four cells are valid.
     const mayBeChance = cell.length <= 4 && cell.every((byte) => byte >= 0x80 && byte < 0xe0);
-    if (isValid && (isPrivate || !mayBeChance)) return cell;
+    const isKnown = (): boolean => wordsOf(decode(cell, 'utf-8')).some((word) => knownWords.has(word));
+    if (isValid && (isPrivate || !mayBeChance || isKnown())) return cell;
     if (isValid) first ??= cell;
     balance += isValid ? 1 : -3;
   }
