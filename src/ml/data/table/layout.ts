@@ -244,8 +244,9 @@ function namesLabel(reading: Reading, all: readonly Reading[], names: readonly s
   const best = Math.max(...all.filter((other) => other !== reading).map(regularity), 0);
   if (separator === 'spaces' && best >= titledRegularityMin) return false;
   // Its few rows say nothing of its regularity, and the full read names the line of the quote.
-  if (reading.isCutShort && separator !== 'spaces' && naming[0] === rows.find(({ fields }) => fields.length > 1))
+  if (reading.isCutShort && separator !== 'spaces' && naming[0] === rows.find(({ fields }) => fields.length > 1)) {
     return true;
+  }
   const width = usualWidth(rows);
   return regularity(reading) >= best - regularityMargin && naming.some((row) => filledCells(row).length <= width);
 }

@@ -55,7 +55,10 @@ test.each([
   ['SCAFFOLD', inRounds({ strategy: 'scaffold', momentum: 0 })],
   ['FedBuff', { nodes: { 'parameter-server': 1, 'async-worker': 4 }, asynchronous: inSteps, expect: atEnd }],
   ['gossip', { nodes: { 'gossip-learner': 4 }, 'gossip-averaging': inSteps, expect: atEnd }],
-  ['a swarm', { nodes: { 'swarm-peer': 4 }, swarm: { ...inSteps, rounds: 20, localSteps: 10, rate: 0.02 }, expect: atEnd }],
+  [
+    'a swarm',
+    { nodes: { 'swarm-peer': 4 }, swarm: { ...inSteps, rounds: 20, localSteps: 10, rate: 0.02 }, expect: atEnd },
+  ],
 ])('%s', async (_, scenario) => {
   expect((await run(scenario)).accuracy).toBeGreaterThan(bestAccuracy - 0.01);
 });
