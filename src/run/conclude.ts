@@ -72,7 +72,8 @@ export async function concludeRun(
     if (result !== undefined) folder.writeMetrics(result.document);
     if (statistics !== undefined) folder.writeStatistics(statistics);
     if (execution.merges !== undefined) folder.writeMerges(verdict.trace, execution.merges);
-    if (rowList !== undefined) folder.writeDealtRows(rowList);
+    folder.writeTable('dealtRows', rowList);
+    folder.writeTable('attendance', execution.outcome.makeAttendanceFile?.());
     writeJobs(folder, scenario, jobs, verdict.virtualSeconds);
     outputNotes = [
       ...writeNamedModels(folder, execution.outcome),
@@ -184,6 +185,7 @@ function writeFilesOfNodes(folder: RunFolder, parent: string, { filesOfNodes }: 
     folder.writeInput(`${parent}/${path}`, path.endsWith('.safetensors') ? addVersion(file) : file);
   }
   const names = new Set(Array.from(filesOfNodes.keys(), (path) => basename(path)));
+  if (filesOfNodes.has([...names][0]!)) return [`The run's folder ${parent} has the personal model of each worker.`];
   return [`The run's folder ${parent} has each site's ${[...names].join(' and ')}.`];
 }
 

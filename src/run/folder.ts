@@ -166,9 +166,9 @@ export class RunFolder implements RunRecorder {
     this.#writePieces(runFiles.model, pieces);
   }
 
-  /** Writes dealt-rows.csv, from the pieces of its text. */
-  writeDealtRows(pieces: readonly Uint8Array[]): void {
-    this.#writePieces(runFiles.dealtRows, pieces);
+  /** Writes a CSV file, from the pieces of its text. */
+  writeTable(name: 'dealtRows' | 'attendance', pieces: readonly Uint8Array[] | undefined): void {
+    if (pieces !== undefined) this.#writePieces(runFiles[name], pieces);
   }
 
   writeArtifact(document: object): void {

@@ -34,7 +34,10 @@ import { findAdversary, measuresUnder, vocabularyOf, type Registry } from '../sc
 import { isLiveWorld, type Expectation, type ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
-export interface Outcome extends Pick<DeliveredResult, 'whyOmitted' | 'filesOfNodes' | 'rowList' | 'unusedRule'> {
+export interface Outcome extends Pick<
+  DeliveredResult,
+  'whyOmitted' | 'filesOfNodes' | 'rowList' | 'makeAttendanceFile' | 'unusedRule'
+> {
   /** The number of finished rounds; null if the scenario has no rounds. */
   readonly rounds: number | null;
   /** The last value of the measure that says how good the result is; null without such a measure. */
@@ -348,7 +351,7 @@ export class OutcomeWatch {
       measures,
       ...aboutMeasures,
       modelHash: this.#modelHash,
-      modelFile: bytes === undefined || write === undefined ? modelFile : write(this.#section, bytes),
+      modelFile: modelFile ?? (bytes === undefined || write === undefined ? null : write(this.#section, bytes)),
     };
   }
 }

@@ -298,7 +298,10 @@ class Resolver {
    * injects none, so that one file serves both.
    */
   #cast(words: ScenarioWords & Record<string, unknown>): CastInUse {
-    const written = { ...this.#roleOfStranger(), ...this.#nodes(words.nodes) };
+    const written = {
+      ...this.#roleOfStranger(),
+      ...this.#nodes({ ...this.#impliedNodes(words.nodes), ...words.nodes }),
+    };
     const { inRun, deployed, notes } = castStandIns(words, written, this.#registry, this.#report);
     const isRun = this.#options.isDeployed !== true && this.#options.isUnjudged !== true;
     if (isRun) this.#notes.push(...notes);
@@ -312,6 +315,16 @@ class Resolver {
   #idsOf(nodes: ResolvedScenario['nodes']): ResolveContext['nodes'] {
     const present = Object.keys(nodes).filter((role) => nodes[role]!.length > 0 || role === this.#options.strangerRole);
     return new Map(present.map((role) => [role, nodes[role]!.map((index) => makeNodeId(role, index))]));
+  }
+
+  #impliedNodes(written: ScenarioWords['nodes']): ScenarioWords['nodes'] {
+    const { sections, own } = this.#registry;
+    const implied = [...sections.values()].flatMap(({ impliedNodes }) =>
+      impliedNodes && Object.hasOwn(written, impliedNodes.beside) && !own.has(impliedNodes.beside)
+        ? impliedNodes.roles
+        : [],
+    );
+    return Object.fromEntries(implied.map((role) => [role, 1]));
   }
 
   #roleOfStranger(): ResolvedScenario['nodes'] {

@@ -10,11 +10,13 @@ from .metrics import score_regression
 from .pytorch import serve_torch
 from .seeding import seed_imports
 from .serving import enter_copy, serve
+from .strategy import Strategy
 from .torch_state import load_weights, weights_of
 from .trained_model import TrainedModel
 
 __all__ = [
     "Job",
+    "Strategy",
     "TrainedModel",
     "base_digest",
     "load_weights",

@@ -12,7 +12,8 @@ class TorchTensors:
 
     def prepare(self, job):
         self._federated = dict.fromkeys(tensor["name"] for tensor in job._head["tensors"])
-        job.module = self._make_module
+        is_predicting = "released" in job._head and job._head["function"] == "predict"
+        job.module = lambda weights: self._make_module(weights).train(not is_predicting)
         job.make_optimizer = functools.partial(self._trainer.make_optimizer, job)
         if self._trainer.device != "cpu":
             self._torch.manual_seed(job.seed)
@@ -25,7 +26,7 @@ class TorchTensors:
         with self._torch.no_grad():
             trainer.state.load(weights)
         trainer.model.zero_grad()
-        return trainer.state.copy_model().train()
+        return trainer.state.copy_model()
 
     def to_vector(self, named):
         """Unlike a Vector, a module's `state_dict()` has tied tensors under all their names, and counts of batches."""

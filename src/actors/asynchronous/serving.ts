@@ -424,7 +424,7 @@ export function applyBuffer(step: ServerStep): void {
     'update',
     taskInput({
       ...formOf(options),
-      ...mergeFields(options, version + 1, state),
+      ...mergeFields(options, { round: version + 1, state }),
       round: version + 1,
       weights,
       before,

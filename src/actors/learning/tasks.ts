@@ -4,6 +4,7 @@ import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { leakageTask } from '../../ml/tasks/leakage-task.ts';
 import { addMaskedTask, mergeTotalsTask, zeroUpdateTask } from '../../protocols/learning/private-training/tasks.ts';
 import { tryTrainerTask } from '../../protocols/learning/private-training/trial.ts';
+import { noteAttendanceTask, readStandingsTask } from '../../protocols/learning/round-commit/attendance.ts';
 import { noteTrialsTask, selectTask } from '../../protocols/learning/round-commit/selection-tasks.ts';
 import { admittedLists, countedLists, selectedLists } from '../../protocols/learning/round-commit/worker-lists.ts';
 import { frequentTasks } from './frequent-tasks.ts';
@@ -22,6 +23,8 @@ export const aggregatorTasks: readonly TaskDefinition[] = [
   selectedLists.read,
   selectTask,
   noteTrialsTask,
+  noteAttendanceTask,
+  readStandingsTask,
   addMaskedTask,
   mergeTotalsTask.checkedBy(makeValidator),
   leakageTask,

@@ -150,6 +150,7 @@ const countableKinds = [
   'update-sent',
   'weight-limited',
   'worker-state-kept',
+  'worker-state-undone',
   'workers-selected',
 ];
 

@@ -298,6 +298,8 @@ export interface SectionDefinition {
   readonly withDefaults?: (section: ValueMap, input: DefaultsInput) => ValueMap;
   /** @internal How a built-in section is read from a file of an earlier version. */
   readonly migration?: SectionMigration;
+  /** @internal A scenario with nodes of the built-in role `beside` gets one node of each of these roles that it leaves out. */
+  readonly impliedNodes?: { readonly beside: string; readonly roles: readonly string[] };
   /** Set if the section deals data to the nodes of a role, and can leave out the nodes that `wrap` gives no data. */
   readonly dealsData?: {
     readonly role: string;

@@ -6,7 +6,7 @@
  * Each tensor draws from a stream keyed by its name, so adding a layer changes no other layer.
  */
 import { inverseNormal } from '../../kernel/arithmetic.ts';
-import { childKey, seedKey } from '../../kernel/draws.ts';
+import { childKey, drawWord, numberedKey, purposes, seedKey } from '../../kernel/draws.ts';
 import { drawBetween, streamOf } from '../streams.ts';
 import { parameterCount, tensorsOf, type Model } from './models.ts';
 import { ownFirstWeights } from './own-model.ts';
@@ -14,6 +14,10 @@ import { firstPosition } from './quadratic.ts';
 
 /** Half the spacing of a stream's uniform values; adding it avoids 0. */
 const halfStep = 0.5 / 0x1_0000_0000;
+
+/** The seed of the first weights of a further model, such as that of one cluster. */
+export const seedOfFurtherWeights = (seed: number, index: number): number =>
+  drawWord(numberedKey(childKey(seedKey(seed, 0), 'further weights'), index), purposes.selection);
 
 /** The parameter vector that training starts from. */
 export function firstWeights(model: Model, seed: number): Float32Array {

@@ -72,6 +72,14 @@ export function encodeDifference(untrained: readonly PlacedTensor[], difference:
   return clearRanges(difference, untrained.filter(isNeverSent));
 }
 
+/** The reverse of `encodeDifference`, in place. */
+export function decodeDifference(model: Model, update: Float32Array): Float32Array {
+  for (const tensor of untrainedTensorsOf(model)) {
+    for (let at = tensor.offset; at < tensor.offset + tensor.length; at += 1) update[at]! /= unitOf(tensor);
+  }
+  return tieTensors(tensorsOf(model), update);
+}
+
 /**
  * Gives the untrained tensors of `after` values that their kinds allow, in place.
  * `update` is what was added to `before`. It is left out where `after` is a mix of models.

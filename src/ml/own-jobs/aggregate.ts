@@ -3,7 +3,7 @@ import { compareNodeIds } from '../../kernel/ids.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import { warnOnce } from '../../kernel/user-code/user-calls.ts';
 import type { WeightedUpdate } from '../merging/merge.ts';
-import { refusalOf, scoresModels } from '../rules/aggregation-rule.ts';
+import { refusalOf, scoresModels, type RobustRule } from '../rules/aggregation-rule.ts';
 import { excessOf } from '../rules/rule-work.ts';
 import { ruleOfRound } from '../tasks/rule-merging.ts';
 import type { OwnJobInput } from './job-input.ts';
@@ -95,14 +95,24 @@ export function aggregateTensors(
 
   const numbers = countNumbers(shapes);
   if (rule.name === 'mean' || numbers === 0) return splitTensors(computeMean(usable), shapes);
-  const excess = excessOf(rule, usable.length, numbers);
+  return splitTensors(applyRuleToNumbers(rule, usable, round, context), shapes);
+}
+
+/** Applies a rule to vectors of one length, which need not be updates of a model. Throws `TaskRefused`. */
+export function applyRuleToNumbers(
+  rule: RobustRule,
+  vectors: readonly WeightedUpdate[],
+  round: number,
+  context: TaskContext,
+): Float32Array {
+  const numbers = vectors[0]!.delta.length;
+  const excess = excessOf(rule, vectors.length, numbers);
   if (excess !== undefined) throw new TaskRefused(excess);
   const weights = context.write(new Uint8Array(4 * numbers));
-  const applyRule = ruleOfRound(
+  return ruleOfRound(
     rule,
     { model: makeFlatModel(numbers), weights, before: null, round },
     context,
     'committee',
-  );
-  return splitTensors(applyRule(usable), shapes);
+  )(vectors);
 }

@@ -13,16 +13,15 @@ import { samplesInBytes } from '../data/dataset.ts';
 import { countStoredInputs } from '../data/vertical-shares.ts';
 import { bytesOfFloats } from '../floats.ts';
 import { forwardOperations, parameterCount } from '../models/models.ts';
-import { readVector } from '../tasks/task-blobs.ts';
+import { readVector, samplesOf } from '../tasks/task-blobs.ts';
 import { asTaskRefusal } from '../tasks/task-definition.ts';
-import { samplesOf } from '../tasks/training-tasks.ts';
 import { ownJobPrefix, type OwnJobInput } from './job-input.ts';
 import { explainHiddenLabels, readJobRows } from './job-rows.ts';
 import { makeJobTools, type JobTools, type ToolSource } from './job-tools.ts';
-import { readStored, replaceStored, ResultWriter } from './job-values.ts';
+import { findVectorPlaces, readStored, replaceStored, ResultWriter } from './job-values.ts';
 import { scorePredictions, writePredictor } from './predictor.ts';
 import { NotFiniteResult, ResultRefused } from './tensors.ts';
-import { callTrainerFunction } from './trainer-job.ts';
+import { callTrainerFunction, type TrainerFunction } from './trainer-job.ts';
 import { findThrowingLine, withLongStacks, type DefinitionSite } from './user-lines.ts';
 
 /** The schema of the fields that a job returns, which the user declares under `gives`. */
@@ -50,16 +49,23 @@ export type OwnJobResult = { readonly gives: ValueMap; readonly [notesKey]?: rea
 
 const quotedErrorMax = 600;
 
-/** Fails the task with a message of the form `PLACE: the job NAME WORDS`. */
-function refuse({ name, returns }: JobSource, place: string | undefined, words: string): never {
-  const who = `the ${returns.kind === 'predictions' ? 'predictor' : 'job'} ${name}`;
+/** A function of the user's, as its call needs it. */
+export interface Callee extends Pick<JobSource, 'definedAt'> {
+  /** Such as `the job solved`. */
+  readonly who: string;
+  readonly run: Exclude<JobSource['run'], string> | TrainerFunction;
+}
+
+/** Fails the task with a message of the form `PLACE: WHO WORDS`. */
+function refuse({ who }: Callee, place: string | undefined, words: string): never {
   throw new TaskRefused(printable(`${place === undefined ? '' : `${place}: `}${who} ${words}`));
 }
 
 /** Calls a function in TypeScript. `Math.random` is seeded too, because libraries draw from it. */
-function callFunction(job: JobSource, run: Exclude<JobSource['run'], string>, source: ToolSource): unknown {
+function callFunction(job: Callee, run: Exclude<JobSource['run'], string>, source: ToolSource): unknown {
   const { input, context } = source;
-  const given = replaceStored(input.given, (stored, path) => readStored(stored, path, input, context));
+  const fields = replaceStored(input.given, (stored, path) => readStored(stored, path, input, context));
+  const given = { ...source.values, ...(fields as object) };
   const tools = makeJobTools(source);
   try {
     return withLongStacks(() => drawingFrom(tools.random, () => run(given as never, tools)));
@@ -74,7 +80,7 @@ function callFunction(job: JobSource, run: Exclude<JobSource['run'], string>, so
 
 /**
  * Stores the fields that a job returned, and checks them against its schema. The message of a `ResultRefused` is a
- * fragment, with which `runJob` completes the sentence "the job NAME returned …".
+ * fragment, with which `callAndRead` completes the sentence "the job NAME returned …".
  */
 function writeFields(result: unknown, schema: ResultSchema, { input, context }: ToolSource): ValueMap {
   if (!isObject(result) || Array.isArray(result)) {
@@ -116,13 +122,32 @@ const adviseOnNotFinite = ({ on }: OwnJobInput): string =>
     ? '; its tensors were finite, so look for a division by 0, a logarithm of 0 or an overflow'
     : '; if the training has diverged, lower the learning rate';
 
-/** Calls a job's function in TypeScript or in the trainer. `place` is the source line that messages about it name. */
-function callJob(job: JobSource, source: ToolSource): { result: unknown; place: string | undefined } {
-  const { run, returns, definedAt } = job;
-  if (typeof run !== 'string') return { result: callFunction(job, run, source), place: definedAt?.place };
-  const resultAst = returns.kind === 'fields' ? returns.schema.ast : undefined;
-  const { result, place = definedAt?.place } = callTrainerFunction({ name: run, gives: resultAst }, source);
-  return { result, place };
+/**
+ * Calls a function in TypeScript or in the trainer, and gives what `read` makes of its result. Each mistake, also a
+ * `ResultRefused` of `read`, becomes a `TaskRefused` that names a line of the user's code.
+ */
+export function callAndRead<Read>(callee: Callee, source: ToolSource, read: (result: unknown) => Read): Read {
+  const { run, definedAt } = callee;
+  const called =
+    typeof run === 'function' ? { result: callFunction(callee, run, source) } : callTrainerFunction(run, source);
+  const { result, place = definedAt?.place } = called as { readonly result: unknown; readonly place?: string };
+  if (isPromise(result)) refuse(callee, place, 'returned a promise: leave out `async`, because nothing waits for it');
+  try {
+    return read(result);
+  } catch (error) {
+    if (!(error instanceof ResultRefused)) throw error;
+    const forged = findForgedInput(source);
+    const cause = forged === undefined ? '' : `was given ${forged}, which is not finite, and `;
+    const advice = error instanceof NotFiniteResult && forged === undefined ? adviseOnNotFinite(source.input) : '';
+    return refuse(callee, place, `${cause}returned ${error.message}${advice}`);
+  }
+}
+
+function calleeOf({ name, run, returns, definedAt }: JobSource): Callee {
+  const who = `the ${returns.kind === 'predictions' ? 'predictor' : 'job'} ${name}`;
+  if (typeof run !== 'string') return { who, definedAt, run };
+  const vectors = findVectorPlaces(returns.kind === 'fields' ? returns.schema.ast : undefined);
+  return { who, definedAt, run: { name: run, vectors } };
 }
 
 /** Runs a job on its rows. The task's result holds a predictor's scores, or the fields that another job returned. */
@@ -138,19 +163,11 @@ function runJob(job: JobSource, input: OwnJobInput, context: TaskContext): objec
     input.delivers === undefined ? {} : { file: writePredictor(name, input, context) };
   if (isPredictor && (data === undefined || data.labels.length === 0)) return writeDeliveredFile();
 
-  const { result, place } = callJob(job, source);
-  if (isPromise(result)) refuse(job, place, 'returned a promise: leave out `async`, because nothing waits for it');
-  try {
+  return callAndRead(calleeOf(job), source, (result) => {
     if (isPredictor) return { ...scorePredictions(result, data!), ...writeDeliveredFile(), ...ruleUsage };
     const fields = writeFields(result, returns.schema, source);
     return { ...scaleBackdoor(fields, input, context), ...ruleUsage };
-  } catch (error) {
-    if (!(error instanceof ResultRefused)) throw error;
-    const forged = findForgedInput(source);
-    const cause = forged === undefined ? '' : `was given ${forged}, which is not finite, and `;
-    const advice = error instanceof NotFiniteResult && forged === undefined ? adviseOnNotFinite(input) : '';
-    return refuse(job, place, `${cause}returned ${error.message}${advice}`);
-  }
+  });
 }
 
 /** The number of rows that a job is given. */

@@ -10,8 +10,13 @@ import { aggregateTensors, type AggregatePart } from './aggregate.ts';
 import type { OwnJobInput } from './job-input.ts';
 import { listBatches, listInputsOfJob, selectRows, type JobRows } from './job-rows.ts';
 import { changeSettings, makeOptimizer, type OptimizerSettings, type OptimizerStep } from './named-optimizer.ts';
-import { computeModelGradients, computeModelOutputs, type LossAndGradients } from './scenario-model.ts';
-import { mapNamed, type Named, type PlainTensor } from './tensors.ts';
+import {
+  computeModelGradients,
+  computeModelOutputs,
+  drawModelWeights,
+  type LossAndGradients,
+} from './scenario-model.ts';
+import { addTerms, mapNamed, type Named, type PlainTensor, type Term } from './tensors.ts';
 
 /** The second argument of a job's function. Its members need no `this`, so they can be destructured. */
 export interface JobTools<Tensor = PlainTensor> {
@@ -59,6 +64,10 @@ export interface JobTools<Tensor = PlainTensor> {
    * samples. The result is undefined if too few parts remain for the rule.
    */
   readonly aggregate: (parts: Iterable<AggregatePart<Tensor>>) => Named<Tensor> | undefined;
+  /** Adds tensors by name, each term alone or behind its factor, as in `weightedSum(trained, [-1, start])`. */
+  readonly weightedSum: (...terms: readonly Term<Tensor>[]) => Named<Tensor>;
+  /** First weights of the scenario's `model`. Each index gives others, and every node draws the same ones. */
+  readonly drawWeights: (index: number) => Named<Tensor>;
 }
 
 /** The generator of one job. */
@@ -86,6 +95,8 @@ export interface ToolSource {
   readonly context: TaskContext;
   /** Is called when the tool `aggregate` applies another rule than the mean. */
   readonly onRule: () => void;
+  /** What the function is given beside the fields of the input, with plain tensors. */
+  readonly values?: Readonly<Record<string, unknown>>;
 }
 
 type RowTools = Pick<JobTools, 'rows' | 'batches' | 'batchCount' | 'batchAt'>;
@@ -182,6 +193,8 @@ export function makeJobTools(source: ToolSource): JobTools {
     minimize,
     modelGradients,
     modelOutputs: (weights, x) => computeModelOutputs(input, weights, x),
+    weightedSum: addTerms,
+    drawWeights: (index) => drawModelWeights(input, index),
     aggregate(parts) {
       if (input.rule.name !== 'mean') source.onRule();
       return aggregateTensors(parts, input, context);

@@ -9,8 +9,16 @@ import { evaluateBatches, type Evaluation } from '../training/evaluation.ts';
 import { scoreHeldOut, type HeldOutScores } from '../training/held-out-scores.ts';
 import { batchLoss, defaultLoss } from '../training/losses.ts';
 import type { OwnJobInput } from './job-input.ts';
-import { readStored, replaceStored } from './job-values.ts';
-import { checkTensor, formatShape, mapNamed, requireSoundValues, ResultRefused } from './tensors.ts';
+import { readStored, replaceStored, type Path } from './job-values.ts';
+import {
+  checkTensor,
+  formatShape,
+  mapNamed,
+  mapTensors,
+  requireSoundValues,
+  ResultRefused,
+  type PlainTensor,
+} from './tensors.ts';
 
 /** A float32 sum of many probabilities may miss 1 by this much. */
 const probabilitySumGapMax = 0.001;
@@ -62,8 +70,16 @@ export function scorePredictions(result: unknown, data: Dataset): Evaluation & H
   return { ...evaluation, ...scoreHeldOut(data, evaluation, () => outputs, { wantsAllFigures: true, groupMin: 1 }) };
 }
 
-/** Stores a predictor's inputs beside the delivered weights, if there are any. The blob becomes the model's file. */
-export function writePredictor(name: string, input: OwnJobInput, context: TaskContext): BlobRef {
+/**
+ * Stores a predictor's inputs beside the delivered weights, if there are any. The blob becomes the model's file. `further`
+ * are further inputs, with plain tensors.
+ */
+export function writePredictor(
+  name: string,
+  input: Pick<OwnJobInput, 'model' | 'compression' | 'given' | 'delivers'>,
+  context: TaskContext,
+  further: object = {},
+): BlobRef {
   const weights = input.delivers?.weights ?? null;
   const modelTensors = weights === null ? {} : readStored(weights, ['weights'], input, context);
   const tensors: NamedTensor[] = Object.entries(modelTensors).map(([own, { shape, values }]) => ({
@@ -72,15 +88,17 @@ export function writePredictor(name: string, input: OwnJobInput, context: TaskCo
     values,
   }));
 
-  const given = replaceStored(input.given, (stored, path) => {
+  const add = (tensor: PlainTensor, path: Path): object => {
+    const nameInFile = predictorTensorPrefix + path.map(encodeURIComponent).join('/');
+    tensors.push({ name: nameInFile, shape: tensor.shape, values: tensor.values });
+    return { $tensor: nameInFile, ...(tensor.isInteger === true && { isInteger: true }) };
+  };
+  const fields = replaceStored(input.given, (stored, path) => {
     if (isBlobRef(stored) && stored.blob === weights?.blob) {
       return mapNamed(modelTensors, (_, own) => ({ $tensor: own }));
     }
-    return mapNamed(readStored(stored, path, input, context), ({ shape, values, isInteger }, own) => {
-      const nameInFile = predictorTensorPrefix + [...path, own].map(encodeURIComponent).join('/');
-      tensors.push({ name: nameInFile, shape, values });
-      return { $tensor: nameInFile, ...(isInteger === true && { isInteger }) };
-    });
+    return mapTensors(readStored(stored, path, input, context), add, path);
   });
+  const given = { ...(fields as object), ...(mapTensors(further, add) as object) };
   return context.write(packPredictor(tensors, { name, given }));
 }

@@ -1,5 +1,6 @@
 /** Computes the scenario's own model for a user's job, at the speed of the built-in training. */
 import type { Dataset } from '../data/dataset.ts';
+import { firstWeights, seedOfFurtherWeights } from '../models/first-weights.ts';
 import { sizeOf } from '../models/layers.ts';
 import type { DataModel } from '../models/models.ts';
 import { untrainedTensorsOf } from '../models/tensor-kinds.ts';
@@ -92,4 +93,14 @@ export function computeModelGradients(
   } finally {
     loaded.memory.free();
   }
+}
+
+/** Index 0 gives the weights that a training draws by itself. */
+export function drawModelWeights({ model, seed }: OwnJobInput, index: number): Named {
+  if (model.name === 'process') throw new Error('the model is that of a trainer: draw its weights there');
+  if (!Number.isSafeInteger(index) || index < 0) throw new Error('drawWeights takes a whole number from 0');
+  return splitTensors(
+    firstWeights(model, index === 0 ? seed : seedOfFurtherWeights(seed, index)),
+    listShapesOfModel(model),
+  );
 }

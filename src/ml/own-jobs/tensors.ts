@@ -200,3 +200,47 @@ export function writeTensors(named: Readonly<Named>, context: TaskContext): Tens
     values: context.write(new Uint8Array(joined.buffer)),
   };
 }
+
+/** A copy of the lists and objects of a value, with the result of `convert` in place of each tensor. */
+export function mapTensors(
+  value: unknown,
+  convert: (tensor: PlainTensor, path: readonly string[]) => unknown,
+  path: readonly string[] = [],
+): unknown {
+  if (!isObject(value)) return value;
+  if (value['values'] instanceof Float32Array) return convert(value as unknown as PlainTensor, path);
+  if (Array.isArray(value)) return value.map((item, at) => mapTensors(item, convert, [...path, String(at)]));
+  return mapNamed(value, (item, name) => mapTensors(item, convert, [...path, name]));
+}
+
+/** Tensors by name, alone or behind their factor. Null stands for zeros. */
+export type Term<Tensor = PlainTensor> =
+  | Named<Tensor>
+  | null
+  | readonly [factor: number, tensors: Named<Tensor> | null];
+
+/** Adds terms of equal names and shapes, in double precision. Throws `ResultRefused`. */
+export function addTerms(...terms: readonly Term[]): Named {
+  const weighed = terms
+    .map((term, place) => {
+      const [factor, tensors] = Array.isArray(term) ? term : [1, term];
+      if (typeof factor !== 'number') throw new ResultRefused(`${describeValue(factor)} as a factor of weightedSum`);
+      return { factor, tensors: tensors === null ? null : checkTensors(tensors, `term ${place + 1} of weightedSum`) };
+    })
+    .filter((term) => term.tensors !== null) as { factor: number; tensors: Named }[];
+  const [first] = weighed;
+  if (first === undefined) throw new ResultRefused('weightedSum without a term that has tensors');
+  const shapesOf = ({ tensors }: typeof first): Shapes => mapNamed(tensors, ({ shape }) => shape);
+  for (const term of weighed) {
+    const difference = findShapeDifference(shapesOf(term), shapesOf(first), 'the first term');
+    if (difference !== undefined) throw new ResultRefused(`a term of weightedSum with ${difference}`);
+  }
+  return mapNamed(first.tensors, ({ shape, values: { length } }, name) => {
+    const sums = new Float64Array(length);
+    for (const { factor, tensors } of weighed) {
+      const { values } = tensors[name]!;
+      for (let at = 0; at < length; at += 1) sums[at]! += factor * values[at]!;
+    }
+    return { shape, values: new Float32Array(sums) };
+  });
+}

@@ -1,6 +1,5 @@
 /** Calls a function of the trainer as a user's job. docs/reference/topics/trainers.md describes the request `job`. */
-import type * as SchemaAST from 'effect/SchemaAST';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import { askProgram, type ProgramRequest } from '../../kernel/user-code/programs.ts';
 import { isObject } from '../../kernel/user-code/user-calls.ts';
@@ -12,16 +11,19 @@ import { requestOf } from '../training/trainer-calls.ts';
 import { requireBase } from '../training/trainer-statements.ts';
 import { listBatches, listInputsOfJob, selectRows } from './job-rows.ts';
 import type { ToolSource } from './job-tools.ts';
-import { findVectorPlaces, isOfModel, readStored, replaceStored, type Path } from './job-values.ts';
-import { mapNamed, type PlainTensor } from './tensors.ts';
+import { isOfModel, readStored, replaceStored, type Path, type VectorPlaces } from './job-values.ts';
+import { mapNamed, mapTensors, type PlainTensor } from './tensors.ts';
 
 /** A tensor in the head of a reply. `$tensor` is its offset among the float32 numbers of the body. */
 type ListedTensor = { readonly $tensor: number; readonly shape: readonly number[]; readonly isInteger?: boolean };
 
-/** A function of the trainer, with the schema of its result. A predictor has no such schema. */
-interface TrainerFunction {
+/** A function of the trainer. */
+export interface TrainerFunction {
   readonly name: string;
-  readonly gives: SchemaAST.AST | undefined;
+  /** Where its result has the tensors of the model. */
+  readonly vectors: VectorPlaces;
+  /** Set for a function of the trainer's strategy: the names that the training takes to leave a worker. */
+  readonly released?: readonly string[];
 }
 
 function makeRequest(called: TrainerFunction, model: ProcessModel, source: ToolSource): ProgramRequest {
@@ -35,12 +37,13 @@ function makeRequest(called: TrainerFunction, model: ProcessModel, source: ToolS
     return { $tensor: arrayName, shape, isInteger };
   };
   const vectorPaths: Path[] = [];
-  const given = replaceStored(input.given, (stored, path) => {
+  const fields = replaceStored(input.given, (stored, path) => {
     if (isOfModel(stored)) vectorPaths.push(path);
     return mapNamed(readStored(stored, path, input, context), attach);
-  }) as Value;
+  });
+  const given = { ...(mapTensors(source.values, attach) as ValueMap), ...(fields as ValueMap) };
   // The trainer adds its base to each Vector that it gets, and takes the base out of each that it returns.
-  const vectors = { given: vectorPaths, result: findVectorPlaces(called.gives) };
+  const vectors = { given: vectorPaths, result: called.vectors };
 
   const all = data && selectRows(data);
   const rows = all === undefined ? null : { x: attach(all.x), y: whyNoLabels === undefined ? attach(all.y) : null };
@@ -54,7 +57,12 @@ function makeRequest(called: TrainerFunction, model: ProcessModel, source: ToolS
   const { steps, optimizer = 'sgd', weightDecay = 0, ...others } = input.settings;
   const settings = { ...others, optimizer, weightDecay, ...(steps !== undefined && { localSteps: steps }) };
   const call = { call: 'job', function: called.name, job: name, given, vectors, rows, seed, worker, round, tag };
-  const { head, body } = requestOf({ ...call, ...settings }, model, {}, arrays);
+  const { head, body } = requestOf(
+    { ...call, ...settings, ...(called.released && { released: called.released }) },
+    model,
+    {},
+    arrays,
+  );
   const partyFields = input.party?.hasLabels === false && whyNoLabels !== undefined && { whyNoLabels };
   // A node without rows builds the same model as the others.
   return { head: { ...head, data: input.data ?? {}, ...partyFields }, body };

@@ -74,8 +74,8 @@ function effectiveSteps(steps: number, momentum: number): number {
  * option II.
  *
  * The paper's server adds up the changes of the workers' control variates c_i, and so keeps c their mean only if no
- * change is ever lost. Here an update may come too late and a disk may be wiped, and each such loss would shift the
- * optimum permanently. So a report may carry `repair` · (c_i − c). Over all workers this term is 0 while c is right,
+ * change is ever lost. A late update loses none, because its worker undoes the change. But a wiped disk, a robust rule
+ * and a missing site of unknown size would each shift the optimum permanently. So a report may carry `repair` · (c_i − c). Over all workers this term is 0 while c is right,
  * and pulls c back when it is not. Over a sample of the workers it is not 0, so it is off unless a scenario asks for
  * it.
  */

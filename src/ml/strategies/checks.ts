@@ -7,6 +7,7 @@ import { printable } from '../../kernel/text/plain-words.ts';
 import { asyncMistake, isPromise } from '../../kernel/user-code/user-calls.ts';
 import { optimizerNames } from '../training/optimizer.ts';
 import type { StrategyDefinition, StrategyTensor } from './definition.ts';
+import { hasTwoFunctions } from './two-functions.ts';
 
 /** Maximum number of state vectors of a strategy, on the server and on a worker each. */
 export const stateVectorsMax = 8;
@@ -69,10 +70,12 @@ export function definitionIn(name: string, exports: Fields): StrategyDefinition 
       `strategy ${name}: its default export is ${described(definition)}; write "export default defineStrategy({ … })"`,
     );
   }
-  for (const [key, value] of Object.entries(definition)) {
+  // declarations.ts checks the other parts of a strategy of two functions.
+  const checked = hasTwoFunctions(definition) ? { options: definition.options } : definition;
+  for (const [key, value] of Object.entries(checked)) {
     if (!Object.hasOwn(parts, key)) {
       throw new TaskRefused(
-        `strategy ${name}: ${described(key)} is not part of a strategy; expected ${Object.keys(parts).join(', ')}`,
+        `strategy ${name}: ${described(key)} is not part of a strategy; expected local or combine, or ${Object.keys(parts).join(', ')}`,
       );
     }
     const [expected, accepts] = parts[key as keyof StrategyDefinition];

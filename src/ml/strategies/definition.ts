@@ -1,11 +1,14 @@
+import { isObject } from '../../kernel/user-code/user-calls.ts';
+import { findCaller } from '../own-jobs/user-lines.ts';
 /**
  * What a strategy is: pure functions that run before and after a worker's training, and at the server's step.
  *
  * Every vector has one number for each parameter of the model. A function gets copies, which it may change. The
  * built-in strategies (built-in.ts) and users' strategies have the same form, which docs/learning/strategies.md
- * describes.
+ * describes. A user's strategy may instead have the form of two-functions.ts.
  */
 import type { optimizerNames } from '../training/optimizer.ts';
+import { definitionSites, hasTwoFunctions, type TwoFunctionStrategy } from './two-functions.ts';
 
 export type NumericVector = Float32Array | Float64Array | readonly number[];
 
@@ -114,7 +117,30 @@ export interface StrategyDefinition<
 }
 
 /**
- * Defines how workers and server optimise, as the default export of a file under `training.strategies`.
+ * Defines an algorithm, as the default export of the file that `training.strategy` names. `local` runs at each worker,
+ * and `combine` at the aggregator.
+ *
+ * @example
+ * ```ts
+ * import { defineStrategy } from 'orrery/ml';
+ *
+ * export default defineStrategy({
+ *   local: ({ weights }, { minimize, modelGradients }) => minimize(weights, modelGradients),
+ *   combine: ({ weights, mean }, { weightedSum }) => ({ weights: weightedSum(weights, [0.5, mean.update]) }),
+ * });
+ * ```
+ */
+export function defineStrategy<
+  Option extends string = never,
+  const Server extends string = never,
+  const Sent extends string = never,
+  const Own extends string = never,
+  const Worker extends string = never,
+>(
+  definition: TwoFunctionStrategy<Option, Server, Sent, Own, Worker> & ({ local: unknown } | { combine: unknown }),
+): TwoFunctionStrategy<Option, Server, Sent, Own, Worker>;
+/**
+ * Defines a strategy that keeps the built-in training, and changes the vectors before and after it.
  *
  * @example
  * ```ts
@@ -132,6 +158,8 @@ export function defineStrategy<
   Option extends string = never,
   const Server extends string = never,
   const Worker extends string = never,
->(definition: StrategyDefinition<Option, Server, Worker>): StrategyDefinition<Option, Server, Worker> {
+>(definition: StrategyDefinition<Option, Server, Worker>): StrategyDefinition<Option, Server, Worker>;
+export function defineStrategy(definition: object): object {
+  if (isObject(definition) && hasTwoFunctions(definition)) definitionSites.set(definition, findCaller(defineStrategy));
   return definition;
 }

@@ -4,6 +4,7 @@ import { TaskRefused } from '../../kernel/node/tasks.ts';
 import { moduleOf } from '../../kernel/user-code/modules.ts';
 import { tensorsOf, type Model } from '../models/models.ts';
 import { noteBytes } from '../training/attachments.ts';
+import { Algorithm, hasFunction, namesMax } from './algorithm.ts';
 import { builtInStrategies } from './built-in.ts';
 import { definitionIn, stateVectorsMax } from './checks.ts';
 import type { StrategyDefinition, StrategyTensor } from './definition.ts';
@@ -17,9 +18,11 @@ export const Strategy = Schema.Struct({
    * each update with its note.
    */
   process: Schema.optionalKey(Schema.Literals(['aggregate', 'updates', 'notes'])),
+  /** Set for a strategy of two functions. */
+  algorithm: Schema.optionalKey(Algorithm),
   options: Schema.Record(Schema.String, Schema.Finite),
-  /** The number of vectors in an update: the weight change, and an optional report. */
-  updateVectors: Schema.Literals([1, 2]),
+  /** The number of vectors in an update that have the model's length, such as the weight change and a report. */
+  updateVectors: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: namesMax })),
   /**
    * The number of vectors in the server's state: the vectors of the definition and, under a robust rule, the last
    * aggregate.
@@ -39,15 +42,20 @@ export type Strategy = typeof Strategy.Type;
 /** Whether a strategy merges the updates itself. */
 export const takesEachUpdate = (strategy?: Strategy): boolean => (strategy?.process ?? 'aggregate') !== 'aggregate';
 
+/** Whether the trainer's process takes the server's step. */
+export const stepsInTrainer = (strategy?: Strategy): boolean =>
+  strategy?.process !== undefined || (strategy?.algorithm?.isInTrainer === true && hasFunction(strategy, 'combine'));
+
 /** The bytes of the note that follows the numbers of an update. */
 export const noteBytesOf = (strategy?: Strategy): number => (strategy?.process === 'notes' ? noteBytes : 0);
 
 /**
- * The functions of a built-in or a user's strategy. They are empty if it runs in a trainer's process. Throws
+ * The functions of a built-in or a user's strategy. They are empty if it runs in a trainer's process, or has an
+ * algorithm. Throws
  * `TaskRefused`.
  */
-export function definitionOf({ name, module, process: given }: Strategy): StrategyDefinition {
-  if (given !== undefined) return {};
+export function definitionOf({ name, module, process: given, algorithm }: Strategy): StrategyDefinition {
+  if (given !== undefined || algorithm !== undefined) return {};
   const definition = module === undefined ? builtInStrategies.get(name) : definitionIn(name, moduleOf(module));
   if (definition === undefined) throw new TaskRefused(`there is no strategy ${name}`);
   return definition;
@@ -69,13 +77,17 @@ export function personalTensorsOf({ personal }: Strategy, model: Model): readonl
   return strategyTensorsOf(model).filter(({ name }) => personal.includes(name));
 }
 
-/** A copy of the shared weights with a worker's personal tensors. `values` holds these tensors one after another. */
+/**
+ * A copy of the shared weights with a worker's personal tensors. `values` holds these tensors one after another. The
+ * personal model of an algorithm is whole.
+ */
 export function withPersonalValues(
   strategy: Strategy,
   model: Model,
   shared: Float32Array,
   values: Float32Array,
 ): Float32Array {
+  if (strategy.algorithm !== undefined) return values;
   const weights = shared.slice();
   let first = 0;
   for (const { offset, length } of personalTensorsOf(strategy, model)) {

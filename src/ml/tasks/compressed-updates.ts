@@ -4,7 +4,7 @@
  *
  * Each vector of an update is its trainable tensors, compressed as one vector, and then its running statistics as
  * float32: a quantised variance could turn negative. Frozen tensors, and personal ones that are not averaged, are left
- * out and stay 0.
+ * out and stay 0. The sums of an algorithm that have shapes of their own, such as counts, follow as float32.
  */
 import * as Schema from 'effect/Schema';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
@@ -13,11 +13,13 @@ import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { compress, Compression, CompressionRefused, compressWithFeedback } from '../compression/compression.ts';
 import { bytesOfPieces, decompressPieces, gather, pieceOf, scatter, type Piece } from '../compression/pieces.ts';
-import { floatsOfBytes } from '../floats.ts';
+import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { Model, parameterCount, tensorsOf } from '../models/models.ts';
 import { isNeverSent } from '../models/tensor-kinds.ts';
+import { countOtherNumbers } from '../strategies/algorithm.ts';
 import { noteBytesOf, Strategy } from '../strategies/strategy.ts';
 import { streamOf } from '../streams.ts';
+import { lengthOf } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { Blob, Round, Seed } from './task-inputs.ts';
 import { readJoined, readVectors, writeVectors } from './vector-blobs.ts';
@@ -52,10 +54,10 @@ function piecesOf({ model, strategy }: UpdateForm, compression: Compression): [t
 /** The length of every well-formed update. */
 export function updateBytes(form: UpdateForm): number {
   if (form.compression === undefined) {
-    return 4 * vectorsOf(form) * parameterCount(form.model) + noteBytesOf(form.strategy);
+    return 4 * lengthOf(form) + noteBytesOf(form.strategy);
   }
   const [trainable, statistics] = piecesOf(form, form.compression);
-  return vectorsOf(form) * (trainable.bytes + statistics.bytes);
+  return vectorsOf(form) * (trainable.bytes + statistics.bytes) + 4 * countOtherNumbers(form.strategy, form.model);
 }
 
 /** The vectors of an update as one, which must not be changed; or what is wrong with the bytes of a compressed one. */
@@ -70,14 +72,22 @@ export function updateOrFault(
     if (ref.bytes !== updateBytes(form)) return `${ref.bytes} bytes, but update and note have ${updateBytes(form)}`;
     return floatsOfBytes(context.read(ref).subarray(0, 4 * parameterCount(model)));
   }
-  if (compression === undefined) return readJoined(model, ref, vectorsOf(form), what, context);
+  if (compression === undefined && form.strategy?.algorithm === undefined) {
+    return readJoined(model, ref, vectorsOf(form), what, context);
+  }
+  if (compression === undefined) {
+    const isWhole = ref.bytes === updateBytes(form);
+    return isWhole ? floatsOfBytes(context.read(ref)) : `${ref.bytes} bytes, but the sums have ${updateBytes(form)}`;
+  }
   if (ref.bytes !== updateBytes(form)) return `${ref.bytes} bytes, but a compressed update has ${updateBytes(form)}`;
   const bytes = context.read(ref);
   const length = parameterCount(model);
   const pieces = piecesOf(form, compression);
-  const joined = new Float32Array(vectorsOf(form) * length);
+  const joined = new Float32Array(lengthOf(form));
+  const others = vectorsOf(form) * length;
+  joined.set(floatsOfBytes(new Uint8Array(bytes.subarray(vectorsOf(form) * bytesOfPieces(pieces)))), others);
   try {
-    for (let first = 0, at = 0; first < joined.length; first += length) {
+    for (let first = 0, at = 0; first < others; first += length) {
       decompressPieces(pieces, bytes.subarray(at, (at += bytesOfPieces(pieces))), joined.subarray(first));
     }
   } catch (error) {
@@ -120,7 +130,15 @@ function compressVectors(input: typeof CompressInput.Type, context: TaskContext)
   );
   const parts: Uint8Array[] = [];
   const residuals: Float32Array[] = [];
-  for (const [place, vector] of readVectors(model, input.update, vectorsOf(input), 'update', context).entries()) {
+  const plain = readUpdate(
+    { model, ...(input.strategy && { strategy: input.strategy }) },
+    input.update,
+    'update',
+    context,
+  );
+  const length = parameterCount(model);
+  for (let place = 0; place < vectorsOf(input); place += 1) {
+    const vector = plain.subarray(place * length, (place + 1) * length);
     const seed = Math.floor(stream() * 0x1_0000_0000);
     const { bytes, residual } = compressWithFeedback(
       compression,
@@ -132,7 +150,7 @@ function compressVectors(input: typeof CompressInput.Type, context: TaskContext)
     if (residual !== null) residuals.push(scatter(trainable, residual, new Float32Array(vector.length)));
   }
   return {
-    update: context.write(concatBytes(...parts)),
+    update: context.write(concatBytes(...parts, bytesOfFloats(plain.subarray(vectorsOf(input) * length)))),
     ...(residuals.length > 0 && { residual: writeVectors(residuals, context) }),
   };
 }

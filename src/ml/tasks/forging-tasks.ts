@@ -17,14 +17,19 @@ import { clamped, forgeUpdate, type Forged } from '../attacks/forge.ts';
 import { smallFactors, type Rehearsal } from '../attacks/optimised.ts';
 import { catchMistake } from '../attacks/own-attack.ts';
 import { Compression } from '../compression/compression.ts';
+import { floatsOfBytes } from '../floats.ts';
 import type { WeightedUpdate } from '../merging/merge.ts';
 import { Model, parameterCount } from '../models/models.ts';
 import { applyUpdate, computeUpdate, wideTensorsOf } from '../models/tensor-kinds.ts';
+import { makeFlatModel, mapTensors } from '../own-jobs/tensors.ts';
 import { AggregationRule, refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
 import { averageBySamples } from '../rules/geometry.ts';
 import { excessOf } from '../rules/rule-work.ts';
+import { placeSums, sendsReplies, type Algorithm } from '../strategies/algorithm.ts';
 import { Strategy, noteBytesOf } from '../strategies/strategy.ts';
+import { readValues, writeForgedValues, type Values } from '../strategies/values.ts';
 import { withNote } from '../training/attachments.ts';
+import { fitsOnlyUpdates } from './combine-step.ts';
 import { readUpdate } from './compressed-updates.ts';
 import { aggregateReports, ruleOfRound } from './rule-merging.ts';
 import { readVector } from './task-blobs.ts';
@@ -119,6 +124,7 @@ function findCommonPart(given: ForgeInput): ValueMap | undefined {
   const ignoresOwn = input.attack.name === 'ipm' || input.attack.name === 'alie';
   // A whole model and a note are taken from the attacker's own update.
   if (!ignoresOwn || input.origin !== undefined || noteBytesOf(input.strategy) > 0) return undefined;
+  if (input.strategy?.algorithm !== undefined) return undefined;
   return { ...input, ownBytes: own?.bytes ?? null } as ValueMap;
 }
 
@@ -132,6 +138,7 @@ function narrowStatistics(model: ForgeInput['model'], update: Float32Array): Flo
 
 function forge(input: ForgeInput, context: TaskContext): ValueMap {
   if (noteBytesOf(input.strategy) > 0) return forgeWithNote(input, context);
+  if (input.strategy?.algorithm !== undefined) return forgeForAlgorithm(input, input.strategy.algorithm, context);
   if (input.origin !== undefined) return forgeModel(input, input.origin, context);
   const { model, own, honest } = input;
   const dimensions = parameterCount(model);
@@ -208,6 +215,89 @@ function forgeWithNote(given: ForgeInput, context: TaskContext): ValueMap {
   const source = own ?? honest[0];
   const note = source && context.read(source).subarray(bytes);
   return { ...forged, update: context.write(withNote(context.read(forged.update), note)) };
+}
+
+/** The vectors of one part of a reply: the attacker's own, if it has one, and those of the honest workers. */
+type Part = { readonly own: Float32Array | undefined; readonly honest: readonly Float32Array[] };
+
+/** Forges each sum of an algorithm by itself, as its rule merges them, or each tensor of a single reply. */
+function forgeForAlgorithm(given: ForgeInput, algorithm: Algorithm, context: TaskContext): ValueMap {
+  const { strategy, compression: _, defence, ...input } = given;
+  let first: ValueMap | undefined;
+  const forgePart = ({ own, honest }: Part, isUpdate: boolean): Float32Array => {
+    const { length } = own ?? honest[0]!;
+    // Attacks work within the range of a weight's change, so larger numbers are scaled into it.
+    const largest = isUpdate
+      ? 0
+      : Math.max(
+          0,
+          ...[own ?? new Float32Array(), ...honest].map((vector) =>
+            vector.reduce((most: number, value) => Math.max(most, Math.abs(value)), 0),
+          ),
+        );
+    let unit = 1;
+    while (unit < largest) unit *= 2;
+    const write = (vector: Float32Array): BlobRef => writeVectors([vector.map((value) => value / unit)], context);
+    const isTrimmed = defence !== undefined && defence.rule.name !== 'mean' && fitsOnlyUpdates(defence.rule, strategy!);
+    const flatDefence = defence && {
+      rule: isTrimmed ? ({ name: 'median', byzantine: 0 } as const) : defence.rule,
+      weights: write(new Float32Array(length)),
+      before: null,
+      senders: [...defence.senders.slice(0, honest.length), ...defence.senders.slice(given.honest.length)],
+    };
+    const part = {
+      ...input,
+      ...(defence && { defence: isUpdate ? defence : flatDefence! }),
+      model: isUpdate ? input.model : makeFlatModel(length),
+      attack:
+        first?.['victim'] === undefined ? input.attack : ({ name: 'mimic', victim: Number(first['victim']) } as const),
+      own: own === undefined ? null : write(own),
+      honest: honest.map(write),
+    };
+    const forged = forge(part, context);
+    first ??= forged;
+    return floatsOfBytes(context.read(forged['update'] as BlobRef)).map((value) => value * unit);
+  };
+  const update = sendsReplies(strategy)
+    ? forgeReply(given, forgePart, context)
+    : forgeSums(given, algorithm, forgePart, context);
+  return { ...first, update };
+}
+
+type ForgePart = (part: Part, isUpdate: boolean) => Float32Array;
+
+function forgeSums(input: ForgeInput, algorithm: Algorithm, forgePart: ForgePart, context: TaskContext): BlobRef {
+  const { compression: _, ...plain } = input;
+  const own = input.own && readUpdate(plain, input.own, 'own update', context);
+  const honest = input.honest.map((update, place) => readUpdate(input, update, `honest update ${place + 1}`, context));
+  const forged = placeSums(algorithm, input.model).map(({ name, offset, length }) => {
+    const cut = (vector: Float32Array): Float32Array => vector.subarray(offset, offset + length);
+    return length === 0
+      ? new Float32Array()
+      : forgePart({ own: own ? cut(own) : undefined, honest: honest.map(cut) }, name === 'update');
+  });
+  return writeVectors(forged, context);
+}
+
+/** Numbers, texts and tensors of integers stay honest. An honest tensor counts if it has the same place and length. */
+function forgeReply(input: ForgeInput, forgePart: ForgePart, context: TaskContext): BlobRef {
+  const honest = input.honest.map((reply) => {
+    const tensors = new Map<string, Float32Array>();
+    mapTensors(readValues(reply, 'an honest reply', context), ({ values }, path) =>
+      tensors.set(JSON.stringify(path), values),
+    );
+    return tensors;
+  });
+  const own = readValues(input.own ?? input.honest[0], 'own reply', context);
+  if (own === undefined) throw new TaskRefused('the attacker has seen no reply, and so knows no shapes');
+  const forged = mapTensors(own, (tensor, path) => {
+    if (tensor.isInteger === true || tensor.values.length === 0) return tensor;
+    const alike = honest
+      .flatMap((tensors) => tensors.get(JSON.stringify(path)) ?? [])
+      .filter(({ length }) => length === tensor.values.length);
+    return { ...tensor, values: forgePart({ own: tensor.values, honest: alike }, false) };
+  });
+  return writeForgedValues(forged as Values, context);
 }
 
 function lazily(prepare: () => Rehearsal | undefined): Rehearsal {

@@ -44,6 +44,7 @@ import { permutation, streamOf } from '../streams.ts';
 import { withNote } from '../training/attachments.ts';
 import { kernelsRunHere } from '../training/kernel-memory.ts';
 import { momentsOf, type OptimizerOptions } from '../training/optimizer.ts';
+import type { PersonalScore } from '../training/personal-scores.ts';
 import { divergedWords, vanishingUpdate } from '../training/public-failures.ts';
 import type { TrainerReport } from '../training/trainer-reports.ts';
 import {
@@ -79,7 +80,10 @@ export interface BegunTraining {
  * What a worker carries from one of its rounds to the next: the vectors of its strategy, the values of its personal
  * tensors, its momentum, and the state of its trainer.
  */
-export type Kept = NonNullable<Input['kept']>;
+export type Kept = NonNullable<Input['kept']> & {
+  /** The score of an algorithm's personal model, which belongs to the same round as that model. */
+  readonly score?: PersonalScore;
+};
 
 /** The result of `learning/train`. */
 export type TrainResult = {
@@ -96,16 +100,16 @@ export type TrainResult = {
   /** Where the input has `isReported`: what the training measured, with a trainer's own metrics. */
   readonly report?: TrainerReport;
   /** Where the input has `measure`. */
-  readonly metrics?: { readonly steps: number; readonly lossRms: number; readonly accuracy: number };
-  /** With `measure: 'models'`: the worker's own model, and the data to evaluate it on. */
-  readonly own?: { readonly weights: BlobRef; readonly test: BlobRef | null };
+  readonly metrics?: { readonly steps?: number; readonly lossRms: number; readonly accuracy?: number };
+  /** With `measure: 'models'`: the data to evaluate models on, and the worker's own model unless it is scored already. */
+  readonly own?: { readonly weights?: BlobRef; readonly test: BlobRef | null };
 };
 
 export function beginTraining(input: Input, context: TaskContext): BegunTraining {
   const { model, strategy, seed, worker, round, epochs, batch, rate, momentum, optimizer, gradientNormMax } = input;
   const shared = readVector(model, input.weights, 'weights', context);
   const weights = strategy === undefined ? shared : personalised(strategy, input, shared, context);
-  const rows = dataOf(input, context);
+  const rows = readTrainingRows(input, context);
   const options = {
     seed,
     worker,
@@ -224,7 +228,11 @@ export function inSteps<Begun extends Pick<BegunTraining, 'data' | 'options'>>(
   return { ...begun, data: selectSamples(data, samples), options: { ...options, epochs: 1, batch } };
 }
 
-function dataOf(input: Input, context: TaskContext): Pick<BegunTraining, 'data' | 'heldOut' | 'samples'> {
+/** The rows of a training, as an attack may have poisoned them. */
+export function readTrainingRows(
+  input: Input,
+  context: TaskContext,
+): Pick<BegunTraining, 'data' | 'heldOut' | 'samples'> {
   const { model, labels, backdoor } = input;
   if (backdoor !== undefined && input.shard === null) throw new TaskRefused('backdoor: there is no shard to poison');
   if (model.name === 'bowl') {
@@ -349,14 +357,11 @@ function makeResult(
   context: TaskContext,
 ): TrainResult {
   const begun = { ...given, samples: given.data === null ? (trained.samples ?? given.samples) : given.samples };
-  const { strategy, measure, samplesUnit } = input;
+  const { strategy, measure } = input;
   const { loss, steps, accuracy, lossRms, carried } = trained;
   const keptByTrainer = trained.attached?.['kept'];
   const change = (): Float32Array => trained.update ?? changeSince(input, begun.weights, trained.weights);
-  if (samplesUnit !== undefined) {
-    const delta = withoutRanges(change(), untrainedTensorsOf(input.model));
-    if (isLostInSum({ delta, samples: begun.samples }, samplesUnit)) throw new TaskRefused(vanishingUpdate);
-  }
+  if (input.samplesUnit !== undefined) refuseVanishing(input, change(), begun.samples);
   const sent: Pick<TrainResult, 'update' | 'kept'> =
     strategy === undefined
       ? writeUpdate(input, change(), context)
@@ -381,6 +386,18 @@ function makeResult(
   if (measure === 'training' || (input.heldOut && begun.heldOut === null)) return { ...result, metrics };
   const test = begun.heldOut === null ? input.shard : context.write(encodeDataset(begun.heldOut));
   return { ...result, metrics, own: { weights: writeVectors([trained.weights], context), test } };
+}
+
+function refuseVanishing({ model, samplesUnit }: Input, update: Float32Array, samples: number): void {
+  const delta = withoutRanges(update, untrainedTensorsOf(model));
+  if (samplesUnit !== undefined && isLostInSum({ delta, samples }, samplesUnit)) throw new TaskRefused(vanishingUpdate);
+}
+
+/** A difference of two models as an update; refused where a merge would refuse it, or lose it. */
+export function encodeUpdate(input: Input, difference: Float32Array, samples: number): Float32Array {
+  const update = changeSince(input, new Float32Array(difference.length), difference);
+  refuseVanishing(input, update, samples);
+  return update;
 }
 
 /** The context that writes an update. An update is short-lived, so the world `direct` keeps it without hashing it. */

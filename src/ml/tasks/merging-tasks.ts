@@ -27,15 +27,18 @@ import { meanUpdateOf, sumLengthOf, sumWhole } from '../merging/wide-sums.ts';
 import { parameterCount, type Model } from '../models/models.ts';
 import { applyUpdate, settleModel, wideTensorsOf } from '../models/tensor-kinds.ts';
 import { refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
+import { hasFunction, sendsReplies } from '../strategies/algorithm.ts';
 import { noteBytesOf, takesEachUpdate } from '../strategies/strategy.ts';
 import { kernelsRunHere } from '../training/kernel-memory.ts';
 import { applySums, applyUpdates, isChunked, writeSumOfUpdates, type WrittenSum } from './chunked-sums.ts';
+import { combineByRule, combineMeans, combineReplies, parseReplyValues } from './combine-step.ts';
 import { operationsOfCoding, readUpdate, updateOrFault, type UpdateForm } from './compressed-updates.ts';
 import { stepByProcess } from './process-step.ts';
 import { aggregateByRule, aggregateReports, workOfRule, type RuleInput } from './rule-merging.ts';
 import { lastAggregateOf, stepServer, type NextModel, type StepInput } from './server-step.ts';
 import { joinState, splitState } from './stored-memory.ts';
-import { layoutOf, readSum, readVector, writeSum, type SumShape } from './task-blobs.ts';
+import type { AlgorithmStrategy } from './strategy-calls.ts';
+import { layoutOf, lengthOf, readSum, readVector, writeSum, type SumShape } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { ApplySumInput, MergeInput, MergeSumsInput, UpdatesInput } from './task-inputs.ts';
 
@@ -63,9 +66,6 @@ const operations = {
 } as const;
 
 type Shape = Pick<StepInput, 'model' | 'strategy'>;
-
-/** The length of an update. */
-export const lengthOf = ({ model, strategy }: Shape): number => parameterCount(model) * (strategy?.updateVectors ?? 1);
 
 /** A sum has no tensors: it is read as one flat vector. */
 const flat = (shape: SumShape): Model => ({ name: 'bowl', dimensions: sumLengthOf(layoutOf(shape)) });
@@ -104,9 +104,9 @@ const hasSimd = kernelsRunHere();
 /** Which updates may be merged and which may not, each in the order given. */
 function inspectUpdates(
   updates: readonly WeightedUpdate[],
-  model: Model,
+  shape: Shape,
 ): { fit: WeightedUpdate[]; refused: RefusedUpdate[] } {
-  const wide = wideTensorsOf(model);
+  const { wide } = layoutOf(shape);
   const fit: WeightedUpdate[] = [];
   const refused: RefusedUpdate[] = [];
   for (const update of updates) {
@@ -138,7 +138,7 @@ function sumOfFit(
     return { fit: updates, refused: [], written: write(updates) };
   } catch (error) {
     if (!(error instanceof UpdateRefused)) throw error;
-    const { fit, refused } = inspectUpdates(updates, input.model);
+    const { fit, refused } = inspectUpdates(updates, input);
     return { fit, refused, written: write(fit) };
   }
 }
@@ -146,9 +146,13 @@ function sumOfFit(
 /** A strategy's step takes whole vectors. */
 const isAppliedInChunks = (input: Shape): boolean => input.strategy === undefined && isChunked(lengthOf(input));
 
+const hasCombine = <Input extends Shape>(input: Input): input is Input & { readonly strategy: AlgorithmStrategy } =>
+  hasFunction(input.strategy, 'combine');
+
 /** The model after the mean update of a sum. */
 export function applyMean(input: StepInput, sum: PartialSum, context: TaskContext): NextModel {
   const mean = (): Float64Array => meanUpdateOf(sum, layoutOf({ ...input, samplesUnit: sum.samplesUnit }));
+  if (hasCombine(input)) return combineMeans(input, mean(), sum.samples, context);
   if (input.strategy !== undefined) return stepServer(input.strategy, input, mean(), sum.samples, context);
   const before = readVector(input.model, input.weights, 'weights', context);
   const plain = { ...sum, sums: sum.sums.subarray(0, before.length) };
@@ -177,6 +181,7 @@ function stepByRule(
   updates: readonly WeightedUpdate[],
   context: TaskContext,
 ): NextModel {
+  if (hasCombine(input)) return combineByRule(rule, input, updates, context);
   const { model, strategy } = input;
   const weights = readVector(model, input.weights, 'weights', context);
   if (strategy === undefined) {
@@ -222,6 +227,7 @@ export const mergeTask = defineLearningTask({
     const { rule } = input;
     const refusal = refusalOf(rule, input.updates.length);
     if (refusal !== undefined) throw new TaskRefused(refusal);
+    if (hasCombine(input) && sendsReplies(input.strategy)) return combineReplies(input, byWorker(input), context);
     const updates = byWorker(input).map(({ update, samples, worker }) => ({
       worker,
       samples,
@@ -258,14 +264,26 @@ export const sumUpdatesTask = defineLearningTask({
   },
 });
 
+function inspectReplies(input: WithUpdates, context: TaskContext): { counted: string[]; refused: RefusedUpdate[] } {
+  const counted: string[] = [];
+  const refused: RefusedUpdate[] = [];
+  for (const { worker, update } of byWorker(input)) {
+    const values = parseReplyValues(input.strategy!.algorithm!, context.read(update));
+    if (typeof values === 'string') refused.push({ worker, reason: 'unreadableUpdate', detail: values });
+    else counted.push(worker);
+  }
+  return { counted, refused };
+}
+
 export const inspectUpdatesTask = defineLearningTask({
   name: 'inspect-updates',
   version: 1,
   input: UpdatesInput,
   work: (input) => operations.inspect * lengthOf(input) * input.updates.length + workOfReading(input),
   run(input, context) {
+    if (sendsReplies(input.strategy)) return inspectReplies(input, context);
     const { read, unreadable } = readSome(input, context);
-    const { fit, refused } = inspectUpdates(read, input.model);
+    const { fit, refused } = inspectUpdates(read, input);
     return { counted: fit.map(({ worker }) => worker), refused: [...unreadable, ...refused] };
   },
 });

@@ -25,6 +25,7 @@ export interface StepInput {
   readonly strategy?: Strategy;
   readonly round?: number;
   readonly serverRate?: number;
+  readonly count?: number;
   readonly state?: BlobRef | null;
 }
 

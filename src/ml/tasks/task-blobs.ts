@@ -6,7 +6,7 @@
 import { limits } from '../../kernel/limits.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
-import { decodeDataset, featuresPerSample, type Dataset } from '../data/dataset.ts';
+import { decodeDataset, featuresPerSample, samplesInBytes, type Dataset } from '../data/dataset.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { isReachable, type PartialSum } from '../merging/merge.ts';
 import { packSum, PackedSumRefused, unpackSum } from '../merging/packed-sums.ts';
@@ -19,7 +19,10 @@ import {
   type PlacedTensor,
   type StatisticsModel,
 } from '../models/models.ts';
-import { wideTensorsOf } from '../models/tensor-kinds.ts';
+import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
+import { unreleasedRangesOf, wideTensorsOf, type Range } from '../models/tensor-kinds.ts';
+import { countOtherNumbers, sendsUpdate } from '../strategies/algorithm.ts';
+import type { Strategy } from '../strategies/strategy.ts';
 
 /** The float32 vector of a blob, which must have one number for each parameter of the model. */
 export function readVector(model: Model, ref: BlobRef, what: string, context: TaskContext): Float32Array {
@@ -56,7 +59,7 @@ export function readDataset(
 /** The fields of a task's input that decide the layout of its sums. */
 export interface SumShape {
   readonly model: Model;
-  readonly strategy?: { readonly updateVectors: number };
+  readonly strategy?: Pick<Strategy, 'updateVectors' | 'algorithm'> | undefined;
   readonly samplesUnit?: number | undefined;
 }
 
@@ -64,9 +67,27 @@ interface ModelLayout extends SumLayout {
   readonly wide: readonly PlacedTensor[];
 }
 
-export function layoutOf({ model, strategy, samplesUnit }: SumShape): ModelLayout {
-  return { length: parameterCount(model) * (strategy?.updateVectors ?? 1), wide: wideTensorsOf(model), samplesUnit };
+/** The length of an update. */
+export const lengthOf = ({ model, strategy }: SumShape): number =>
+  parameterCount(model) * (strategy?.updateVectors ?? 1) + countOtherNumbers(strategy, model);
+
+/** All sums of an algorithm but `update` are wide, so that nobody has to know their magnitude. */
+export function layoutOf(shape: SumShape): ModelLayout {
+  const { model, strategy, samplesUnit } = shape;
+  const length = lengthOf(shape);
+  const ofModel = sendsUpdate(strategy) ? wideTensorsOf(model) : [];
+  const offset = sendsUpdate(strategy) ? parameterCount(model) : 0;
+  if (strategy?.algorithm === undefined || offset === length) return { length, wide: ofModel, samplesUnit };
+  return {
+    length,
+    wide: [...ofModel, { name: 'sums', fanIn: 1, shape: [length - offset], offset, length: length - offset }],
+    samplesUnit,
+  };
 }
+
+/** The coordinates of an update that DP-FedAvg does not release. */
+export const listUnreleased = ({ model, strategy }: SumShape): readonly Range[] =>
+  sendsUpdate(strategy) ? unreleasedRangesOf(model) : [];
 
 /** Reads a packed sum, and checks that it has the claimed sample count and that valid updates could add up to it. */
 export function readSum(
@@ -117,4 +138,17 @@ export function writeSum(sum: PartialSum, context: TaskContext): BlobRef {
   if (packedHere.size >= packedHereMax) packedHere.delete(packedHere.keys().next().value!);
   if (sum.sums.length <= smallSumMax) packedHere.set(bytes, sum);
   return context.write(bytes);
+}
+
+/** A token of a usual tokeniser has about this many bytes. */
+const tokenBytes = 4;
+
+/** Estimates a dataset's samples, or its tokens of text, from its encoded length; the quadratic model has a fixed count. */
+export function samplesOf(model: Model, ref: BlobRef | null): number {
+  // A site has summed its columns when it read them.
+  if (model.name === 'statistics') return model.of === 'auc' ? samplesOf(model.scored, ref) : 1;
+  // The count of a trainer that reads its own data is known only afterwards.
+  if (model.name === 'process' && ref === null) return quadraticSamplesPerWorker;
+  if (model.name === 'process' && model.readsText === true) return Math.ceil(ref!.bytes / tokenBytes);
+  return model.name === 'bowl' ? quadraticSamplesPerWorker : samplesInBytes(ref?.bytes ?? 0, inputsOf(model));
 }

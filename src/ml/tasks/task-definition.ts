@@ -12,7 +12,7 @@ import { DatasetRefused } from '../data/dataset.ts';
 import { UpdateRefused } from '../merging/merge.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 import type { Model } from '../models/models.ts';
-import type { Strategy } from '../strategies/strategy.ts';
+import { stepsInTrainer, type Strategy } from '../strategies/strategy.ts';
 
 type InputSchema = Schema.Struct<Schema.Struct.Fields>;
 
@@ -93,7 +93,7 @@ function definitionOf<Input extends { readonly model: Model }>(
     },
     asksProgram(value) {
       if (tasksOfSteps.has(task.name)) {
-        return (value as { strategy?: Strategy } | null)?.strategy?.process !== undefined;
+        return stepsInTrainer((value as { strategy?: Strategy } | null)?.strategy);
       }
       const { model } = (value ?? {}) as { model?: { name?: unknown; scored?: { name?: unknown } } };
       return tasksOfTrainers.has(task.name) && (model?.scored ?? model)?.name === 'process';

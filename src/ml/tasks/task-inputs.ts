@@ -111,6 +111,12 @@ export const TrainInput = Schema.Struct({
   addsWeights: Schema.optionalKey(Schema.Boolean),
   /** What the strategy's server sent with the model. */
   broadcast: Schema.optionalKey(Blob),
+  /** What it sent to this worker alone. */
+  addressed: Schema.optionalKey(Blob),
+  /** Set if a round has counted a state that the worker no longer has. */
+  isStateLost: Schema.optionalKey(Schema.Literal(true)),
+  /** At a site: the rows on which a personal model is scored. */
+  test: Schema.optionalKey(Schema.NullOr(Blob)),
   /** The `kept` field of this worker's previous training result. */
   kept: Schema.optionalKey(
     Schema.Struct({
@@ -135,6 +141,10 @@ export const TrainInput = Schema.Struct({
 const serverFields = {
   strategy: Schema.optionalKey(Strategy),
   serverRate: Schema.optionalKey(Schema.Finite),
+  /** For an algorithm: the number of counted workers. Under DP-FedAvg, the expected number replaces it. */
+  count: Schema.optionalKey(number(0, limits.nodesMax)),
+  /** For an algorithm: the aggregator that asks. It keeps a simulation from giving one member's result to the others. */
+  member: Schema.optionalKey(Schema.String),
   /** See `PartialSum`. */
   samplesUnit: Schema.optionalKey(integer(1, samplesUnitMax)),
   /** Null before the first step. It also holds the memory of a user's rule: see stored-memory.ts. */
@@ -221,6 +231,8 @@ export const EvaluateInput = Schema.Struct({
   /** At a site: the node that evaluates, and the round of the model. */
   worker: Schema.optionalKey(TrainInput.fields.worker),
   round: Schema.optionalKey(Round),
+  /** Set where the strategy's `predict` takes the place of the model. */
+  predictor: Schema.optionalKey(Schema.Struct({ strategy: Strategy, broadcast: Schema.NullOr(Blob) })),
   /** Whether the result also has `HeldOutSums`. */
   wantsSums: Schema.optionalKey(Schema.Boolean),
   /** These two fields apply only with `wantsSums`. See `WantedScores`. */

@@ -5,34 +5,23 @@
  * needs plain arithmetic only. What happens to updates afterwards is merging-tasks.ts.
  */
 import { TaskRefused } from '../../kernel/node/tasks.ts';
-import type { BlobRef } from '../../kernel/storage/blobs.ts';
-import { samplesInBytes } from '../data/dataset.ts';
 import { bytesOfFloats } from '../floats.ts';
 import { firstWeights } from '../models/first-weights.ts';
-import { drawnWeightsMax, forwardOperations, inputsOf, parameterCount, type Model } from '../models/models.ts';
+import { drawnWeightsMax, forwardOperations, parameterCount } from '../models/models.ts';
 import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
 import { sumAtSite } from '../statistics/site-sums.ts';
+import { hasFunction } from '../strategies/algorithm.ts';
+import { pickValues, readValues } from '../strategies/values.ts';
 import { scoreHeldOut } from '../training/held-out-scores.ts';
 import { evaluateLocally, outputsOf, trainLocally } from '../training/local-training.ts';
 import { isPlainSgd } from '../training/optimizer.ts';
 import { evaluateByProcess } from '../training/trainer-calls.ts';
+import { runLocal } from './local-step.ts';
 import { beginTraining, finishTraining } from './local-training.ts';
-import { readDataset, readVector } from './task-blobs.ts';
+import { callStart, scorePredictor, type AlgorithmStrategy } from './strategy-calls.ts';
+import { lengthOf, readDataset, readVector, samplesOf } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
-
-/** A token of a usual tokeniser has about this many bytes. */
-const tokenBytes = 4;
-
-/** Estimates a dataset's samples, or its tokens of text, from its encoded length; the quadratic model has a fixed count. */
-export function samplesOf(model: Model, ref: BlobRef | null): number {
-  // A site has summed its columns when it read them.
-  if (model.name === 'statistics') return model.of === 'auc' ? samplesOf(model.scored, ref) : 1;
-  // The count of a trainer that reads its own data is known only afterwards.
-  if (model.name === 'process' && ref === null) return quadraticSamplesPerWorker;
-  if (model.name === 'process' && model.readsText === true) return Math.ceil(ref!.bytes / tokenBytes);
-  return model.name === 'bowl' ? quadraticSamplesPerWorker : samplesInBytes(ref?.bytes ?? 0, inputsOf(model));
-}
 
 export const firstWeightsTask = defineLearningTask({
   name: 'first-weights',
@@ -69,8 +58,11 @@ export const trainTask = defineLearningTask({
     const { model } = input;
     if (model.name === 'statistics') return sumAtSite({ ...input, model }, context);
     if (input.claimedSamples !== undefined) {
-      const zeros = new Float32Array((input.strategy?.updateVectors ?? 1) * parameterCount(model));
+      const zeros = new Float32Array(lengthOf(input));
       return { update: context.write(bytesOfFloats(zeros)), samples: input.claimedSamples, loss: 0 };
+    }
+    if (hasFunction(input.strategy, 'local')) {
+      return runLocal({ ...input, strategy: input.strategy as AlgorithmStrategy }, context);
     }
     // Plain SGD on the quadratic model has a closed form, on which the speed of hunts rests.
     const extra =
@@ -103,6 +95,12 @@ export const evaluateTask = defineLearningTask({
     const parameters = readVector(model, weights, 'weights', context);
     if (model.name === 'statistics') throw new TaskRefused('statistics have no accuracy');
     if (model.name === 'bowl') return { ...evaluateQuadratic(parameters, seed) };
+    if (input.predictor !== undefined) {
+      const basis = { strategy: input.predictor.strategy as AlgorithmStrategy, model, weights, round };
+      const sent = readValues(input.predictor.broadcast, 'the broadcast', context) ?? callStart(basis, context);
+      const values = pickValues(basis.strategy.algorithm.broadcast, sent);
+      return { ...scorePredictor(basis, values, readDataset(model, test, 'test set', context), context) };
+    }
     if (model.name === 'process' && worker !== undefined) {
       const rows = test === null ? undefined : readDataset(model, test, 'test set', context);
       const place = { worker, round, ...(wantsSums && { wantsOutputs: rows !== undefined }) };

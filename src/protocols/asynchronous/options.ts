@@ -184,9 +184,11 @@ function planTrainings(options: LearnerOptions): number {
 function refuseRoundBound(chosen: NonNullable<StrategyOptions['strategy']>): void {
   const { broadcast, reports = false, personal } = definitionOf(chosen);
   const needs =
-    broadcast !== undefined || reports
-      ? 'exchanges a second vector with its workers, which fits only the model of the same round'
-      : personal !== undefined && 'keeps personal layers, and only rounds measure the models of workers';
+    chosen.algorithm !== undefined
+      ? 'has two functions, which run once in each round'
+      : broadcast !== undefined || reports
+        ? 'exchanges a second vector with its workers, which fits only the model of the same round'
+        : personal !== undefined && 'keeps personal layers, and only rounds measure the models of workers';
   if (needs === false) return;
   const remedy = 'use it under the section training, or take fedavg, fedprox, fedavgm, fedadam, fedyogi or fedadagrad';
   throw new SectionRefused(`strategy ${chosen.name} needs rounds: it ${needs}; ${remedy}`, ['strategy']);

@@ -58,8 +58,10 @@ export const runFiles = Object.freeze({
   artifact: 'artifact.json',
   /** The metrics of the model, and the data that it has learned from. */
   metrics: 'metrics.json',
-  /** For a user's own learning roles: which node has which rows of the data. */
+  /** For a user's own learning roles or algorithm: which node has which rows of the data. */
   dealtRows: 'dealt-rows.csv',
+  /** For federated rounds: which workers each round has counted. */
+  attendance: 'attendance.csv',
   /** In place of a model, where the rounds compute statistics. */
   statistics: 'statistics.json',
   statisticsText: 'statistics.txt',

@@ -9,11 +9,13 @@
 import { assert, present } from '../../../kernel/assert.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import { predictsPersonally } from '../../../ml/strategies/algorithm.ts';
 import { askTrainerForOutputs } from '../../../protocols/learning/learner/observations.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
 import { describeEarlyStop, type RoundEvaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
+import { predictorFields } from '../../../protocols/learning/training/strategy.ts';
 import { evaluateTaskName, reportEvaluation } from './assessing.ts';
 import { trackStrayRequest } from './bypassing-members.ts';
 import {
@@ -73,19 +75,28 @@ function announceStart(step: AggregatorStep): void {
 
 // Evaluations run concurrently with the next round, since no decision depends on their results.
 
+/** Otherwise the workers score the models on their own rows. */
+const evaluatesModels = ({ options }: AggregatorContext): boolean =>
+  options.sites === undefined && !predictsPersonally(options.strategy);
+
 /** Whether the newest committed model has yet to be evaluated by this leader. */
 export const evaluationIsDue = ({ context }: AggregatorArguments): boolean =>
-  leads(context) &&
-  context.options.sites === undefined &&
-  context.ledger.round > context.evaluated &&
-  context.evaluating === 0;
+  leads(context) && evaluatesModels(context) && context.ledger.round > context.evaluated && context.evaluating === 0;
 
 function evaluateModel(step: AggregatorStep): void {
   const { ledger, options } = step.state;
   const { model, test, seed } = options;
   step.set({ evaluating: ledger.round });
   const weights = present(ledger.model, 'the model of a decided round');
-  const input = { model, weights, test, seed, ...askTrainerForOutputs(options, hasAllRounds(step.state)) };
+  const predictor = predictorFields(options, ledger.carried?.broadcast);
+  const input = {
+    model,
+    weights,
+    test,
+    seed,
+    ...askTrainerForOutputs(options, hasAllRounds(step.state)),
+    ...predictor,
+  };
   step.compute(evaluateTaskName, `evaluate-${ledger.round}`, input);
 }
 
@@ -107,7 +118,7 @@ function finishEvaluation(step: AggregatorStep, event: EventOf<'computed' | 'com
 }
 
 export const isFinalModelEvaluated = ({ context }: AggregatorArguments): boolean =>
-  context.options.sites !== undefined || context.evaluated >= context.ledger.round;
+  !evaluatesModels(context) || context.evaluated >= context.ledger.round;
 
 // The end.
 

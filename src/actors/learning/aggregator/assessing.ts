@@ -1,17 +1,20 @@
 /**
- * What a leader computes between merging a round and proposing it: the model's evaluation for early stopping, and the
- * workers' utilities for selection. Both are committed with the model, so a change of leader loses neither.
+ * What a leader computes between merging a round and proposing it: the table of attendance, the workers' utilities for
+ * selection, and the model's evaluation for early stopping. All are committed with the model, so a change of leader loses
+ * none.
  */
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { nextClip } from '../../../ml/privacy/adaptive-clipping.ts';
 import type { Trial } from '../../../ml/selection/oort.ts';
 import { readTrainerScores } from '../../../protocols/learning/learner/observations.ts';
+import { noteAttendanceTask, type NoteAttendanceInput } from '../../../protocols/learning/round-commit/attendance.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import type { RoundFindings } from '../../../protocols/learning/round-commit/messages.ts';
 import { noteTrialsTask, type NoteTrialsInput } from '../../../protocols/learning/round-commit/selection-tasks.ts';
 import { progressAfter, type RoundEvaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
+import { predictorFields } from '../../../protocols/learning/training/strategy.ts';
 import { cohortWaitUsOf } from './cohort.ts';
 import { clipOf, type AggregatorArguments, type AggregatorContext, type MergeResult } from './context.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
@@ -30,11 +33,14 @@ const lacksEvaluation = ({ options }: AggregatorContext, { loss }: MergeResult):
 const lacksHistory = ({ options }: AggregatorContext, { history }: MergeResult): boolean =>
   selectionNeedsMetrics(options) && history === undefined;
 
-/** Whether a task of the merge has ended, and the round still lacks its evaluation or the workers' utilities. */
+const lacksAttendance = ({ options }: AggregatorContext, { lastCounted }: MergeResult): boolean =>
+  options.isTransactional === true && lastCounted === undefined;
+
+/** Whether a task of the merge has ended, and the round still lacks the result of another. */
 export const mergeNeedsMetrics = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
   const merged = mergeResultWith(context, event.result);
-  return lacksEvaluation(context, merged) || lacksHistory(context, merged);
+  return lacksEvaluation(context, merged) || lacksHistory(context, merged) || lacksAttendance(context, merged);
 };
 
 /**
@@ -48,8 +54,15 @@ export function computeMergeMetrics(step: AggregatorStep, { result }: EventOf<'c
   const { key, parts } = merging;
   const merged = mergeResultWith(step.state, result);
   step.set({ merging: { ...merging, merged } });
+  if (lacksAttendance(step.state, merged)) {
+    const workers = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));
+    const lastCounted = ledger.carried?.lastCounted ?? null;
+    const attendance: NoteAttendanceInput = { lastCounted, round: ledger.round + 1, workers };
+    return step.compute(noteAttendanceTask.name, key, attendance);
+  }
   if (!lacksHistory(step.state, merged)) {
-    return step.compute(evaluateTaskName, key, { model, weights: merged.weights, test, seed });
+    const predictor = predictorFields(options, merged.broadcast);
+    return step.compute(evaluateTaskName, key, { model, weights: merged.weights, test, seed, ...predictor });
   }
   const { round, list } = present(ledger.selection, 'the selection of a merged round');
   // Oort's history records each worker's utility and duration in this round.
@@ -72,12 +85,12 @@ export function computeMergeMetrics(step: AggregatorStep, { result }: EventOf<'c
  */
 export function roundFindingsOf(
   context: AggregatorContext,
-  { state, broadcast, history, accuracy, loss, unclipped }: MergeResult,
+  { state, broadcast, history, lastCounted, accuracy, loss, unclipped }: MergeResult,
 ): RoundFindings {
   const { options, ledger } = context;
   const clip =
     unclipped === undefined ? undefined : nextClip(clipOf(context)!, unclipped, options.privacy!.adaptiveClip!);
-  const findings = defined({ state: state?.blob, broadcast: broadcast?.blob, history, clip });
+  const findings = defined({ state: state?.blob, broadcast: broadcast?.blob, history, lastCounted, clip });
   if (options.earlyStopping === undefined) return findings;
   if (accuracy === undefined || loss === undefined) return { ...findings, ...defined({ best: ledger.carried?.best }) };
   const evaluation = { accuracy, loss };

@@ -25,9 +25,11 @@ import {
  * member computes the same assignment without further messages. A member that takes over a worker asks it for its
  * update again. It recomputes the worker's shard from the same list of workers, which gives the same bytes.
  */
+import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { listRosterRows, makeRosterTree } from '../roster-tree.ts';
 import { requestHeartbeatsOfSelected, withHeartbeatsExpected, withRestingFlag, withRestingFlags } from './cohort.ts';
 import { isLargeTraining, isOver, leads, type AggregatorContext } from './context.ts';
+import { findStanding, readStandings } from './standings.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 import {
   countWorkers,
@@ -281,11 +283,14 @@ function sendOpenRound(step: AggregatorStep, row: ServedWorker, mustResend = fal
   const occupiesLink = opened !== null && opened.bytes > 0 && opened.round > knownRound;
   const leastWaitUs = isSameRound ? options.resendAfter : 0;
   if ((isSameRound || occupiesLink) && isUnderWay(opened, pace, leastWaitUs, step.mono)) return undefined;
+  const standing = findStanding(step.state, row);
+  if (standing === undefined) return void readStandings(step, () => listAwaited(step.state.workers));
   const witness = membersOfWorker(step.state, row.node)?.witness ?? null;
   const message = { kind: 'RoundOpened', round: openRound, weights: ledger.model, witness } as const;
   const broadcast = ledger.carried?.broadcast;
-  step.send(row.node, broadcast === undefined ? message : { ...message, broadcast });
-  const transfer = sentNow(isSameRound ? opened : null, ledger.model.bytes + (broadcast?.bytes ?? 0), step.mono);
+  step.send(row.node, { ...message, ...defined({ broadcast }), ...standing });
+  const bytes = ledger.model.bytes + (broadcast?.bytes ?? 0) + (standing.addressed?.bytes ?? 0);
+  const transfer = sentNow(isSameRound ? opened : null, bytes, step.mono);
   return { ...row, opened: { round: openRound, ...transfer } };
 }
 

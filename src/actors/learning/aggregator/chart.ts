@@ -330,6 +330,7 @@ export function aggregatorChart() {
       ClaimReported: { actions: 'handleMismatchReport' },
       PartRequested: { actions: 'recordPartRequest' },
       PartOffered: { actions: 'receivePart' },
+      ResultDisputed: { actions: 'stopForDispute' },
       UpdatesRequested: { actions: 'sendRequestedUpdates' },
       UpdatesSent: { actions: 'receiveFetchedUpdates' },
       RemovalRequested: { actions: 'handleRemovalRequest' },

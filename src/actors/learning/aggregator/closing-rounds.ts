@@ -11,6 +11,7 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import { poolPersonalScores } from '../../../ml/training/personal-scores.ts';
 import { mergeTotalsTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { countTakingPart, quorumBaseOf } from '../../../protocols/learning/round-commit/ledger.ts';
@@ -204,7 +205,13 @@ function merge(step: AggregatorStep): void {
   const round = ledger.round + 1;
   const keyCount = context.keyCount + 1;
   const weights = present(ledger.model, 'the model before a merge');
-  const common = { model: options.model, weights, ...mergeFields(options, round, ledger.carried?.state ?? null) };
+  const strategyFields = mergeFields(options, {
+    round,
+    state: ledger.carried?.state ?? null,
+    count: updateCountOf(parts),
+    member: context.agreement.self,
+  });
+  const common = { model: options.model, weights, ...strategyFields };
   const key = mergeKey(round, keyCount);
   step.set({ keyCount, merging: { key, parts } });
   step.observe('round-merging', { round, parts: parts.length });
@@ -264,7 +271,7 @@ function proposeRound(step: AggregatorStep, event: EventOf<'computed' | 'compute
   const updates = parts.flatMap(updatesIn);
   const draw = step.state.ledger.selection?.draw;
   const complete = !step.state.overdue && (secureSumEvidence === undefined || parts.every((part) => part.complete));
-  step.observe('round-proposed', { round, complete, updates, ...defined({ draw }) });
+  step.observe('round-proposed', { round, term: step.state.agreement.term, complete, updates, ...defined({ draw }) });
   const model = { digest: weights.blob, bytes: weights.bytes };
   const admitted = countTakingPart(step.state.ledger);
   step.set({ merging: null });
@@ -279,6 +286,7 @@ function proposeRound(step: AggregatorStep, event: EventOf<'computed' | 'compute
     attendance,
     admitted,
     ...findings,
+    ...defined({ personal: poolPersonalScores(parts.map(({ personal }) => personal)) }),
     ...listRoundSites(step.state, parts, weights),
     ...totalSpending(step.state, parts),
   } as const;

@@ -14,6 +14,7 @@ import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { leastUpdates, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { sendsReplies } from '../../../ml/strategies/algorithm.ts';
 import { noteBytesOf } from '../../../ml/strategies/strategy.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
@@ -31,7 +32,7 @@ import { committeeOptionsOf, type CommitteeOptions } from '../../../protocols/le
 import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import type { Bodies, Serving } from '../../../protocols/learning/secure-sum/server.ts';
-import { maskedBytesOf } from '../../../protocols/learning/training/blob-sizes.ts';
+import { updateBytesOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
 import {
   declaredCount,
@@ -40,7 +41,6 @@ import {
   type TrainingConfig,
 } from '../../../protocols/learning/training/options.ts';
 import { hasAllSums } from '../../../protocols/learning/training/statistics.ts';
-import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import type { PartOffered, WorkSharingMessage } from '../../../protocols/learning/work-sharing/messages.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { seatGuards } from '../../raft/seat.ts';
@@ -90,6 +90,7 @@ export type MergeResult = ServerState & {
   readonly accuracy?: number;
   readonly loss?: number;
   readonly history?: BlobRef;
+  readonly lastCounted?: BlobRef;
   readonly unclipped?: number;
 };
 /** The secure sum that a leader is running (secure-sums.ts). */
@@ -126,6 +127,8 @@ export type PendingDraw = {
   readonly atUs: Micros;
   readonly partRequests: number;
 };
+/** The task that reads what these workers are told of a committed round (standings.ts). */
+export type StandingsRequest = { readonly key: string; readonly round: number; readonly workers: readonly NodeId[] };
 /** A checkpoint without its list of workers, and the key of the task that writes or reads that list. */
 export type ListedCheckpoint = { readonly key: string; readonly checkpoint: CheckpointState };
 /** A request for updates that is under way; its attempt is 0 until it is sent. */
@@ -214,6 +217,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   /** Only with selection: the workers of the draw that was read last, and when its round's first draw was read. */
   readonly cohort?: DrawOfRound & { readonly workers: readonly NodeId[]; readonly sinceUs: Micros };
   readonly readingCohort?: (DrawOfRound & { readonly key: string }) | null;
+  readonly readingStandings?: StandingsRequest | null;
   /** When the first selection of the training was made, on this node's monotonic clock. */
   readonly firstSelectionUs?: Micros;
   /** Only with `selection.devices`: the last report of each worker. */
@@ -338,12 +342,11 @@ export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
   options.statistics === undefined
     ? ledger.round >= options.rounds || ledger.earlyEnd !== undefined
     : hasAllSums(options, ledger);
-/** The length of a well-formed update. For a plain update it is 0 until the training has a model. */
-export const expectedUpdateBytes = ({ ledger, options }: AggregatorContext): number =>
-  options.compressedBytes ??
-  (options.secureAggregation === undefined
-    ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options) + noteBytesOf(options.strategy)
-    : maskedBytesOf(options));
+/** The length of a well-formed update. A single reply may have any length, up to the limit on blobs. */
+export function expectedUpdateBytes({ options }: AggregatorContext, sent: BlobRef): number {
+  if (sendsReplies(options.strategy)) return sent.bytes;
+  return updateBytesOf(options) + (options.secureAggregation === undefined ? noteBytesOf(options.strategy) : 0);
+}
 /** Whether the model is so large that the aggregator avoids holding further copies of it. */
 export const hasLargeModel = ({ ledger }: AggregatorContext): boolean =>
   (ledger.model?.bytes ?? 0) > limits.blobBytesMax;
@@ -352,7 +355,7 @@ export const mergesAlone = (context: AggregatorContext): boolean =>
   context.committee.quorum === 1 && hasLargeModel(context);
 /** Whether the leader merges single updates, as a rule that compares them needs. */
 export const needsEachUpdate = (context: AggregatorContext): boolean =>
-  (context.options.aggregate.name !== 'mean' || mergesAlone(context)) &&
+  (context.options.aggregate.name !== 'mean' || mergesAlone(context) || sendsReplies(context.options.strategy)) &&
   context.options.secureAggregation === undefined;
 /** The fewest workers with which enough groups of a secure sum reach their threshold; 0 without secure sums. */
 export const secureSumWorkersMin = ({ options: { secureAggregation, aggregate } }: AggregatorContext): number =>

@@ -9,8 +9,10 @@ import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { buggify } from '../../../kernel/node/buggify.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { sendsReplies } from '../../../ml/strategies/algorithm.ts';
 import { nextEntryToVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import type { CountedUpdate, WeighedUpdateRef } from '../../../protocols/learning/round-commit/messages.ts';
+import { updateBytesOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { updatesPerAnswerMax } from '../../../protocols/learning/work-sharing/messages.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { isPeer } from '../../../protocols/raft/configurations.ts';
@@ -95,7 +97,9 @@ function wantedUpdates(context: AggregatorContext): readonly WantedUpdate[] {
 /** How many updates are asked for at once: as many as fit an answer, and one at least. */
 function updatesPerRequest({ state, dice }: AggregatorStep): number {
   if (buggify(dice, 'one update a request')) return 1;
-  const fitting = Math.floor(bytesPerAnswerMax / Math.max(1, expectedUpdateBytes(state)));
+  // A single reply may have any length.
+  if (sendsReplies(state.options.strategy)) return 1;
+  const fitting = Math.floor(bytesPerAnswerMax / Math.max(1, updateBytesOf(state.options)));
   return Math.min(updatesPerAnswerMax, Math.max(1, fitting));
 }
 
@@ -142,9 +146,9 @@ function receiveFetchedUpdates(step: AggregatorStep, { from, message }: EventOf<
   const row = rowOf(step.state.fetches, from);
   if (row === undefined || row.attempt !== message.attempt) return step.reject('unaskedUpdates', from);
   step.set({ fetches: withoutRow(step.state.fetches, from) });
-  const updateBytes = expectedUpdateBytes(step.state);
   for (const update of message.updates) {
-    if (row.digests.includes(update.blob) && update.bytes === updateBytes) holdUpdate(step, row.round, update);
+    const isWhole = update.bytes === expectedUpdateBytes(step.state, update);
+    if (row.digests.includes(update.blob) && isWhole) holdUpdate(step, row.round, update);
   }
   recordMissingUpdates(step, row);
   fetchUpdates(step);

@@ -12,19 +12,21 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed, type TaskDefinition } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import type { WorkerStanding } from '../../../protocols/learning/round-commit/attendance.ts';
 import { saveCheckpoint } from '../../../protocols/learning/round-commit/committee.ts';
 import type { AdmittedWorker, CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { admittedLists, countedLists, selectedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
 import { withoutRow, withRow } from '../roster.ts';
 import { isNewestDraw, storeCohort } from './cohort.ts';
-import type { AggregatorArguments, AggregatorContext, OfferedPart } from './context.ts';
+import type { AggregatorArguments, AggregatorContext, OfferedPart, StandingsRequest } from './context.ts';
 import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
+import { findWorker, withWorker } from './worker-table.ts';
 
 /** Keys of the tasks of this file begin with this. */
 const listKeyPrefix = 'list-';
 
 /** Begins a task, and returns its key. */
-function startListTask(step: AggregatorStep, { name }: TaskDefinition, input: Value): string {
+export function startListTask(step: AggregatorStep, { name }: TaskDefinition, input: Value): string {
   const keyCount = step.state.keyCount + 1;
   const key = `${listKeyPrefix}${keyCount}`;
   step.set({ keyCount });
@@ -89,7 +91,7 @@ export const isListTask = ({ event }: AggregatorArguments): boolean =>
 
 /** Stores the result of a task, unless a newer part or checkpoint has replaced the one that it was for. */
 export function storeListResult(step: AggregatorStep, key: string, result: Value): void {
-  const { writing, reading, readingCohort, parts, agreement, ledger } = step.state;
+  const { writing, reading, readingCohort, readingStandings, parts, agreement, ledger } = step.state;
   const part = parts.rows.find((one) => one.reading === key);
   if (part !== undefined) {
     const { rows } = result as { readonly rows: readonly CountedUpdate[] };
@@ -101,6 +103,8 @@ export function storeListResult(step: AggregatorStep, key: string, result: Value
       readingCohort,
       rows.map(({ worker }) => worker),
     );
+  } else if (readingStandings?.key === key) {
+    storeStandings(step, readingStandings, (result as { readonly standings: readonly WorkerStanding[] }).standings);
   } else if (writing?.key === key) {
     const checkpoint = { ...writing.checkpoint, list: (result as { readonly list: BlobRef }).list };
     step.set({ writing: null });
@@ -114,12 +118,23 @@ export function storeListResult(step: AggregatorStep, key: string, result: Value
   }
 }
 
+function storeStandings(step: AggregatorStep, read: StandingsRequest, standings: readonly WorkerStanding[]): void {
+  let { workers } = step.state;
+  for (const [place, node] of read.workers.entries()) {
+    const row = findWorker(workers, node);
+    if (row !== undefined) {
+      workers = withWorker(workers, { ...row, standing: { round: read.round, ...standings[place]! } });
+    }
+  }
+  step.set({ workers, readingStandings: null });
+}
+
 /**
  * Handles a failed task of this file. After a device failure the task is retried. Otherwise the part is dropped, or the
  * checkpoint or cohort is not read again.
  */
 export function handleFailedListTask(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
-  const { writing, reading, readingCohort, parts } = step.state;
+  const { writing, reading, readingCohort, readingStandings, parts } = step.state;
   const mayTryAgain = reason === deviceFailed;
   step.observe('task-failed', { task, reason });
   const part = parts.rows.find((one) => one.reading === key);
@@ -128,4 +143,5 @@ export function handleFailedListTask(step: AggregatorStep, { task, key, reason }
   } else if (writing?.key === key) step.set({ writing: null });
   else if (reading?.key === key && mayTryAgain) step.set({ reading: null });
   else if (readingCohort?.key === key && mayTryAgain) step.set({ readingCohort: null });
+  else if (readingStandings?.key === key && mayTryAgain) step.set({ readingStandings: null });
 }

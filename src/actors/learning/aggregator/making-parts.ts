@@ -11,8 +11,11 @@ import { assert, present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { hasPersonalModels } from '../../../ml/strategies/algorithm.ts';
+import { poolPersonalScores } from '../../../ml/training/personal-scores.ts';
 import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { addMaskedTask } from '../../../protocols/learning/private-training/tasks.ts';
+import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import type { CountedUpdate, WeighedUpdateRef } from '../../../protocols/learning/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
 import { compressionField, describeWrongLength } from '../../../protocols/learning/training/compression.ts';
@@ -59,7 +62,12 @@ export const inspectTaskName = 'learning/inspect-updates';
 /** Counts a worker's update in the open round, or rejects it with a reason. */
 function receiveUpdate(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateSubmitted'>): void {
   const row = findWorker(step.state.workers, from);
-  const rejection = faultOfUpdate(message, row, awaitedRound(step.state), expectedUpdateBytes(step.state));
+  const rejection = faultOfUpdate(
+    message,
+    row,
+    awaitedRound(step.state),
+    expectedUpdateBytes(step.state, message.update),
+  );
   const { options } = step.state;
   if (row && options.privacy) step.set({ spending: joinSpending([step.state.spending, message]) });
   const whyCountIsInvalid = row && options.sites && faultOfCount(message.samples, options.sites);
@@ -71,10 +79,7 @@ function receiveUpdate(step: AggregatorStep, { from, message, signed }: EventOf<
   else if (rejection !== undefined) step.reject(rejection, { from, round: message.round });
   if (row === undefined) redirectWorker(step, from);
   // A late or repeated update gets a receipt too, so that the worker stops resending it.
-  if (isMisencoded || isAcknowledged(rejection)) {
-    const reportsLate = rejection === 'lateUpdate' && options.compression?.errorFeedback === true;
-    step.send(from, { kind: 'UpdateReceived', round: message.round, ...(reportsLate && { late: true }) });
-  }
+  if (isMisencoded || isAcknowledged(rejection)) step.send(from, { kind: 'UpdateReceived', round: message.round });
   const frame = present(signed, 'the signed frame of an update');
   if (row !== undefined && isTaken(rejection)) {
     countUpdate(step, withKnownRound(row, message.round, step.mono), message, frame);
@@ -96,9 +101,9 @@ function withUtility(step: AggregatorStep, { opened }: ServedWorker, taken: Take
 
 /** Accepts an update for the open round. Its weight is the claimed number of samples, up to the worker's limit. */
 function countUpdate(step: AggregatorStep, row: ServedWorker, message: UpdateSubmitted, frame: SignedFrame): void {
-  const { update: sent, samples: claimed, metrics } = message;
+  const { update: sent, samples: claimed, metrics, personal } = message;
   const samples = cappedWeightOf(claimed, findRowsMax(step.state.options, row.node, row.samples));
-  const taken = { update: sent, samples, frame };
+  const taken = { update: sent, samples, frame, ...(personal && { personal }) };
   const needsUtility = selectionNeedsMetrics(step.state.options);
   setWorker(step, { ...row, update: needsUtility ? withUtility(step, row, taken, metrics?.lossRms) : taken });
   if (needsEachUpdate(step.state)) holdUpdate(step, step.state.openRound, sent);
@@ -241,6 +246,15 @@ function selectionFields(
   };
 }
 
+function poolPersonal(
+  { options, workers }: AggregatorContext,
+  counted: readonly CountedUpdate[],
+): Pick<PartOffered, 'personal'> {
+  if (!hasPersonalModels(options.strategy)) return {};
+  const scores = counted.map(({ worker }) => (findWorker(workers, worker)!.update as TakenUpdate).personal);
+  return defined({ personal: poolPersonalScores(scores) });
+}
+
 /** Offers the part to the leader, unless the term, the list of serving members or the round has changed meanwhile. */
 function offerPart(
   step: AggregatorStep,
@@ -270,6 +284,7 @@ function offerPart(
     fingerprint,
     ...(list === undefined ? { counted: taken } : { counted: [], list }),
     ...selectionFields(step.state, taken),
+    ...poolPersonal(step.state, taken),
     ...step.state.spending,
   };
   const offered = { node: agreement.self, ...part, counted: taken };

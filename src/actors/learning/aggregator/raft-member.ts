@@ -7,6 +7,7 @@
  */
 import { buggify } from '../../../kernel/node/buggify.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { namePersonalScore } from '../../../ml/training/personal-scores.ts';
 import { needsTrainerOutputs } from '../../../protocols/learning/learner/observations.ts';
 import { defined, serverStateOf, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {
@@ -130,11 +131,19 @@ function releaseTotal(step: AggregatorStep, { index, evidence }: CommitteeEntry)
   });
 }
 
-function observeClosedRound(step: AggregatorStep, { decree }: CommitteeEntry, before: CheckpointState): void {
+function observeClosedRound(step: AggregatorStep, { term, decree }: CommitteeEntry, before: CheckpointState): void {
   if (decree.kind !== 'roundClosed' || decree.round !== before.round + 1) return;
   const { round, attendance, admitted, model, evaluation } = decree;
   const optional = defined({ selected: before.selection?.count, carried: step.state.ledger.carried });
-  step.observe('round-closed', { round, attendance, admitted, weights: model.digest, ...optional });
+  step.observe('round-closed', {
+    round,
+    term,
+    attendance,
+    admitted,
+    weights: model.digest,
+    ...optional,
+    ...namePersonalScore(decree.personal),
+  });
   if (evaluation === undefined || !leads(step.state)) return;
   // The committed evaluation has only a loss and an accuracy. If the result also needs the outputs of a trainer, the
   // last model is not marked as evaluated, so that the leader evaluates it once more.

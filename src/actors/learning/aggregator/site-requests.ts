@@ -23,6 +23,7 @@ import { isAwaitedInRound } from '../../../protocols/learning/work-sharing/rules
 import { listRosterRows } from '../roster-tree.ts';
 import { isOver, leads, type AggregatorContext } from './context.ts';
 import type { SiteSurvey } from './site-context.ts';
+import { findStanding, readStandings } from './standings.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 import { findWorker } from './worker-table.ts';
 
@@ -74,10 +75,15 @@ export function announceSiteRequest(step: AggregatorStep): void {
   if (request === undefined) return;
   const known = isSameSiteRequest(request, context.survey?.errand) ? context.survey : undefined;
   if (known !== undefined && step.mono - known.announcedUs < context.options.resendAfter) return;
+  const rows = listRosterRows(context.workers);
+  if (rows.some((row) => findStanding(context, row) === undefined)) return readStandings(step, () => rows);
   const survey = { errand: request, reports: known?.reports ?? {}, announcedUs: step.mono };
   step.set({ survey });
   const awaited = awaitedSites(context, survey);
-  for (const site of awaited) step.send(site, { kind: 'ModelAnnounced', ...request });
+  for (const site of awaited) {
+    const { counted } = findStanding(context, findWorker(context.workers, site)!)!;
+    step.send(site, { kind: 'ModelAnnounced', ...request, ...defined({ counted }) });
+  }
   if (known === undefined && awaited.length === 0) offerPool(step, survey);
 }
 
@@ -87,6 +93,7 @@ export function repeatSiteRequest(step: AggregatorStep): void {
   const context = step.state;
   const request = siteRequestOf(context);
   if (request === undefined || !leads(context) || context.isDelivered === true) return;
+  if (!isSameSiteRequest(request, context.survey?.errand)) return; // The standings are still being read.
   const { self, bulletin } = context.agreement;
   for (const member of bulletin.serving) {
     if (member === self) offerPool(step, context.survey!);

@@ -12,12 +12,13 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import { mergeTotalsTask } from '../../../protocols/learning/private-training/tasks.ts';
-import { defined, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
+import { defined, serverStateOf, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {
-  disputeEntry,
-  offerEvidence,
-  nextEntryToVerify,
   confirmEntry,
+  disputeEntry,
+  forgetEntriesFrom,
+  nextEntryToVerify,
+  offerEvidence,
   type CommitteeEntry,
 } from '../../../protocols/learning/round-commit/committee.ts';
 import { countTakingPart, takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
@@ -30,10 +31,12 @@ import type {
 import { countedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
 import { sumClientsMax } from '../../../protocols/learning/secure-sum/options.ts';
 import { compressionField } from '../../../protocols/learning/training/compression.ts';
-import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
+import { toShortText } from '../../../protocols/learning/training/messages.ts';
+import { mergeFields, mergesByOwnCode } from '../../../protocols/learning/training/strategy.ts';
 import { isWitnessOf } from '../../../protocols/learning/work-sharing/rules.ts';
 import { listRosterRows } from '../roster-tree.ts';
 import {
+  leads,
   ruleForRemainingGroups,
   type AggregatorArguments,
   type AggregatorContext,
@@ -97,7 +100,12 @@ function beginVerifying(step: AggregatorStep): void {
     return step.compute(countedLists.read.name, key, { lists: evidence.lists, only });
   }
   const { weights, before, state } = modelsBefore(context, index);
-  const strategyFields = mergeFields(context.options, decree.round, state);
+  const strategyFields = mergeFields(context.options, {
+    round: decree.round,
+    state,
+    count: decree.attendance,
+    member: context.agreement.self,
+  });
   compareClaims(step, decree.round, evidence);
   if (evidence.kind === 'updates') {
     const updates = present(findHeldUpdates(context, evidence.updates), 'the updates of an entry that is recomputed');
@@ -185,12 +193,11 @@ function finishVerification(step: AggregatorStep, { task, result }: EventOf<'com
 
 /** Disputes an entry that could not be recomputed, unless only the device failed and a retry may succeed. */
 function handleFailedVerification(step: AggregatorStep, { key, task, reason }: EventOf<'computeFailed'>): void {
-  const { agreement } = step.state;
   const verifying = present(step.state.verifying, 'the entry that could not be recomputed');
   assert(key === verifying.key, 'the failed task is not the one that recomputes the entry');
   step.set({ verifying: null });
   step.observe('task-failed', { task, reason });
-  if (reason !== deviceFailed) applyRaftOutcome(step, disputeEntry(agreement, verifying.index, verifying.term, reason));
+  if (reason !== deviceFailed) dispute(step, verifying, reason);
 }
 
 /** What this member has recomputed from an entry's evidence. */
@@ -215,7 +222,38 @@ function acceptOrDispute(step: AggregatorStep, { model, server, fingerprint = nu
     whyServerStateDiffers(decree, server) ??
     whyPartsAreInvalid(step.state, entry, fingerprint);
   if (reason === undefined) applyRaftOutcome(step, confirmEntry(agreement, index, term, model, server));
-  else applyRaftOutcome(step, disputeEntry(agreement, index, term, reason));
+  else dispute(step, entry, reason);
+}
+
+/**
+ * Refuses an entry. If a user's code has a part in the merge, that code is the likely cause, and no later round would
+ * fare better. So the member also tells the leader, and forgets the entry: if the message is lost, the entry comes again.
+ */
+function dispute(step: AggregatorStep, { index, term }: Pick<CommitteeEntry, 'index' | 'term'>, reason: string): void {
+  applyRaftOutcome(step, disputeEntry(step.state.agreement, index, term, reason));
+  const { agreement, options } = step.state;
+  const decree = agreement.log.find((entry) => entry.index === index && entry.disputed)?.decree;
+  if (decree?.kind !== 'roundClosed' || !mergesByOwnCode(options)) return;
+  if (agreement.leader !== null && agreement.leader !== agreement.self) {
+    step.send(agreement.leader, { kind: 'ResultDisputed', round: decree.round, reason: toShortText(reason) });
+  }
+  applyRaftOutcome(step, forgetEntriesFrom(agreement, index));
+}
+
+/**
+ * Stops the training after the disputed round. A stop can be committed only behind that round, so the leader sends its
+ * own model in place of the evidence.
+ */
+function stopForDispute(step: AggregatorStep, { from, message }: EventOf<'ResultDisputed'>): void {
+  let { agreement } = step.state;
+  if (!leads(step.state) || !agreement.members.includes(from)) return;
+  for (const entry of agreement.log) {
+    if (entry.model === null || entry.index <= step.state.ledger.index) continue;
+    agreement = offerEvidence(agreement, entry.index, { kind: 'model', model: entry.model, ...serverStateOf(entry) });
+  }
+  const remedy = "make the server's functions depend on their arguments alone, or take one aggregator";
+  const reason = `the aggregators compute different results in round ${message.round}: ${remedy} (${from}: ${message.reason})`;
+  step.set({ agreement, stopReason: step.state.stopReason ?? toShortText(reason) });
 }
 
 function whyModelDiffers(
@@ -261,4 +299,4 @@ function whyPartsAreInvalid(
   return wasOffered ? undefined : `the part of ${agreement.self} is not one that it offered`;
 }
 
-export const verificationHandlers = { beginVerifying, finishVerification, handleFailedVerification };
+export const verificationHandlers = { beginVerifying, finishVerification, handleFailedVerification, stopForDispute };

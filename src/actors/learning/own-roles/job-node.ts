@@ -4,11 +4,11 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { RowSet } from '../../../ml/own-jobs/job-input.ts';
 import type { PackedForm } from '../../../ml/own-jobs/packed.ts';
 import { hyperparametersOf, type Hyperparameters } from '../../../ml/strategies/schedules.ts';
-import { drawNameOf } from '../../../protocols/learning/own-roles/dealt-rows.ts';
 import { isTester } from '../../../protocols/learning/own-roles/deployed-shares.ts';
 import { jobNoteKind, type JobNote } from '../../../protocols/learning/own-roles/laws/notes.ts';
 import { shortNameOf, type MadeVector } from '../../../protocols/learning/own-roles/observations.ts';
 import type { OwnShare } from '../../../protocols/learning/own-roles/section.ts';
+import { drawNameOf } from '../../../protocols/learning/training/dealt-rows.ts';
 import type { JobLabel, JobNode } from './job-runner.ts';
 import type { JobSettings } from './job-types.ts';
 

@@ -1,9 +1,7 @@
 /**
  * How a worker compresses its update. With error feedback, what the compression drops (the residual) is added to the
- * next update. The residual is part of the state that the worker saves with the update.
- *
- * If a round closes without the update, the update is lost, as an uncompressed one would be. The worker then returns to
- * the residual that it had before, so that its next update makes up for earlier rounds, but not for the lost one.
+ * next update. The residual is part of the state that the worker saves with the update, so a round that
+ * does not count the update also undoes the change of the residual (settling.ts).
  */
 import { present } from '../../../kernel/assert.ts';
 import { compressionName } from '../../../ml/compression/compression.ts';
@@ -40,8 +38,7 @@ function useCompressedUpdate(step: WorkerStep, { result }: EventOf<'computed'>):
   const { update, residual } = result as CompressedUpdate;
   const plain = present(step.state.trained, 'the result of a training');
   const kept = residual === undefined ? plain.kept : { ...plain.kept, residual };
-  const residualBefore = step.state.kept?.residual ?? null;
-  step.set({ trained: { ...plain, update, kept, compressed: { residualBefore } } });
+  step.set({ trained: { ...plain, update, kept, compressed: true } });
   const method = compressionName(step.state.options.compression ?? null);
   step.observe('update-compressed', {
     round: plain.round,
@@ -51,19 +48,5 @@ function useCompressedUpdate(step: WorkerStep, { result }: EventOf<'computed'>):
   });
 }
 
-/**
- * Returns to the earlier residual if the update has missed its round: the receipt says `late`, or the next round opens
- * without any receipt. The chart runs this action before it takes the receipt or the new round.
- */
-function restoreResidual(step: WorkerStep, event: EventOf<'UpdateReceived' | 'RoundOpened'>): void {
-  const { kept, trained, update, round, acknowledgedRound } = step.state;
-  if (kept?.residual === undefined || update === null || acknowledgedRound === round) return;
-  if (event.type === 'UpdateReceived' && event.message.late !== true) return;
-  const { residualBefore } = present(trained?.compressed, 'the compression of the update that was sent');
-  const { residual: _, ...rest } = kept;
-  step.set({ kept: residualBefore === null ? rest : { ...rest, residual: residualBefore } });
-  step.observe('residual-restored', { round });
-}
-
 /** The actions of this file, under their names in the chart. */
-export const compressionActions = { compress, useCompressedUpdate, restoreResidual };
+export const compressionActions = { compress, useCompressedUpdate };

@@ -50,6 +50,14 @@ export const heldDigestOf = (storedShard: StoredShard | null): string | null =>
  */
 export type WorkerState = Kept & { readonly residual?: BlobRef };
 
+/** A worker's state after the last round that has counted it (settling.ts). */
+export type CommittedState = {
+  readonly round: number;
+  readonly kept: WorkerState | null;
+  /** Set if a round has counted a state that the worker no longer has. */
+  readonly isLost?: boolean;
+};
+
 /**
  * The key of the record on disk that holds the result of the last training. Only some workers save it (training.ts).
  */
@@ -59,12 +67,14 @@ export type TrainedRound = {
   readonly update: BlobRef;
   readonly samples: number;
   readonly kept: WorkerState | null;
+  /** The state to which the worker returns if the round does not count the update. */
+  readonly before?: CommittedState;
   /**
    * Set if repeating the training may give another update, as on an accelerator. It names the arithmetic that was used.
    */
   readonly numerics?: string;
-  /** Once the update is compressed: the residual that went into it. */
-  readonly compressed?: { readonly residualBefore: BlobRef | null };
+  /** Set once the update is compressed. */
+  readonly compressed?: true;
   /**
    * With secure sums: the model that the worker trained on. After a restart the round may be opened with another model.
    */
@@ -110,8 +120,13 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly weights: BlobRef | null;
   /** What the strategy's server sent with that model. */
   readonly broadcast?: BlobRef;
-  /** The strategy's state, the personal layers and the residual, on which the next round builds. */
+  /** What it sent to this worker alone. */
+  readonly addressed?: BlobRef;
+  /** The strategy's state, the personal layers and the residual. From a reply to the next round, it is provisional. */
   readonly kept?: WorkerState | null;
+  /** The state that belongs to `settledRound`, the newest committed round of which the worker has heard. */
+  readonly committed?: CommittedState;
+  readonly settledRound?: number;
   /** The result of the last training, if that needed further steps (training.ts). */
   readonly trained?: TrainedRound;
   /** The sealed rows that the node's owner has enrolled. */
@@ -205,6 +220,7 @@ export function firstWorkerContext(input: StartInput): WorkerContext {
     acknowledgedRound: 0,
     heartbeats: 0,
     ...(kept && { kept }),
+    ...(kept && options.isTransactional && { committed: { round: options.resumed!.round, kept } }),
     ...hostSettingsOf(input.config),
   };
 }

@@ -20,11 +20,10 @@ import {
   submitUpdate,
   train,
   whileComputing,
-  whileSubmitting,
 } from './plain-round.ts';
 import { beginPrivateTraining, publicFailureReason, spendingFields } from './privacy.ts';
 import type { EventOf, WorkerStep } from './step.ts';
-import { selectionMetrics } from './training.ts';
+import { personalScoreField, selectionMetrics } from './training.ts';
 
 /** A site leaves the training if its data or its number of samples do not fit the scenario. */
 export const leaveAsRefused = { target: 'refused', actions: ['recordSiteRefusal', raiseLeaving] } as const;
@@ -129,17 +128,6 @@ const postprocessing = {
   maskingDelayed: { on: whileComputing, after: { tryAgain: { target: 'masking' } } },
 } as const;
 
-// With error feedback, the two transitions that end a round first check whether the update was lost (compressing.ts).
-const [onNewRound, ...onKnownRound] = onRoundOpened;
-const [onLastAcknowledgement, onAcknowledgement] = whileSubmitting.UpdateReceived;
-const withErrorFeedback = {
-  RoundOpened: [{ ...onNewRound, actions: ['restoreResidual', onNewRound.actions] }, ...onKnownRound],
-  UpdateReceived: [
-    onLastAcknowledgement,
-    { ...onAcknowledgement, actions: ['restoreResidual', onAcknowledgement.actions] },
-  ],
-} as const;
-
 /** All states of a round. */
 export const roundStates = {
   resting: {
@@ -149,15 +137,15 @@ export const roundStates = {
         // A restarted worker is asked for the round whose update it has on disk, so it does not train again.
         { guard: 'reopensSavedSecureRound', target: 'masking', actions: 'beginRound' },
         { guard: 'reopensSavedRound', target: 'submitting', actions: ['beginRound', 'releaseUpdate'] },
-        ...withErrorFeedback.RoundOpened,
+        ...onRoundOpened,
       ],
     },
   },
   training,
   recovering: plainRound.recovering,
   ...postprocessing,
-  submitting: { ...plainRound.submitting, on: { ...plainRound.submitting.on, ...withErrorFeedback } },
-  interrupted: { ...plainRound.interrupted, on: { ...plainRound.interrupted.on, ...withErrorFeedback } },
+  submitting: plainRound.submitting,
+  interrupted: plainRound.interrupted,
   left: plainRound.left,
 } as const;
 
@@ -181,9 +169,13 @@ function abandonRoundPrivately(step: WorkerStep, event: EventOf<'computeFailed' 
   abandonRound(step, { reason: publicFailureReason(event, nameTrainer(presence.self, round)) });
 }
 
-/** Submits the update with the loss that client selection needs, and with the privacy budget that was spent. */
+/** Submits the update with the loss that client selection needs, the personal score, and the privacy budget that was spent. */
 function submitUpdateWithMetadata(step: WorkerStep): void {
-  submitUpdate(step, { ...selectionMetrics(step.state), ...spendingFields(step.state) });
+  submitUpdate(step, {
+    ...selectionMetrics(step.state),
+    ...personalScoreField(step.state),
+    ...spendingFields(step.state),
+  });
 }
 
 /** Abandons the round before any privacy budget is charged, because the trainer has failed its trial. */

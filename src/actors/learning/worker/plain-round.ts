@@ -12,6 +12,7 @@ import { lostRoundsAdvice } from '../../../protocols/learning/training/rules.ts'
 import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import { aggregatorOf, resetOnAnswer, type WorkerContext, type WorkerEvent } from './context.ts';
 import { reportFailure } from './joining.ts';
+import { settleState } from './settling.ts';
 import type { EventOf, WorkerStep } from './step.ts';
 import { noteIfAhead, trainingInput, trainTaskName } from './training.ts';
 
@@ -112,7 +113,8 @@ export const plainRound = {
 
 /** Begins a round, and drops the update of the last one. The aggregator that has opened it now serves this worker. */
 function beginRound(step: WorkerStep, { from, message }: EventOf<'RoundOpened'>): void {
-  const { round, weights, witness, broadcast } = message;
+  const { round, weights, witness, broadcast, counted, addressed } = message;
+  settleState(step, round - 1, counted);
   step.set({
     aggregator: from,
     witness,
@@ -125,6 +127,7 @@ function beginRound(step: WorkerStep, { from, message }: EventOf<'RoundOpened'>)
     ...resetOnAnswer,
   });
   if (broadcast !== undefined) step.set({ broadcast });
+  if (addressed !== undefined) step.set({ addressed });
 }
 
 /** Switches to the aggregator that has opened the current round again, since it may have taken this worker over. */

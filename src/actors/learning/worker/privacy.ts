@@ -12,8 +12,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
-import { parameterCount } from '../../../ml/models/models.ts';
-import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
+import { listUnreleased } from '../../../ml/tasks/task-blobs.ts';
 import { describePublicly } from '../../../ml/training/public-failures.ts';
 import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
 import {
@@ -37,7 +36,6 @@ import { answerSumRequest, type ClientAnswer } from '../../../protocols/learning
 import type { SumPlace } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf, sumLayoutOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
-import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import {
   basisOf,
@@ -248,7 +246,7 @@ function computeZeroUpdate(step: WorkerStep): void {
   const { options, round, presence } = step.state;
   const warning = `a training of ${presence.self} has failed, and counts as an update of zero, which the others cannot tell`;
   const input = {
-    length: parameterCount(options.model) * vectorsOfUpdate(options),
+    length: sumLayoutOf(options).length,
     samples: Math.max(siteDataOf(options).samples, policyOf(options).personsMin),
   };
   step.observe('failure-hidden', { round, warning });
@@ -261,8 +259,8 @@ function computeZeroUpdate(step: WorkerStep): void {
 function askVaultToMask(step: WorkerStep): void {
   const { options, trained, epsilonMax } = step.state;
   const { update, samples, basis = basisOf(step.state) } = present(trained, 'the result of a training');
-  const { model, privacy = null } = options;
-  const unreleased = privacy?.mechanism === 'dp-fedavg' ? unreleasedRangesOf(model) : [];
+  const { privacy = null } = options;
+  const unreleased = privacy?.mechanism === 'dp-fedavg' ? listUnreleased(options) : [];
   const { length, wide } = sumLayoutOf(options);
   const input = {
     ...basis,

@@ -1,3 +1,4 @@
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 /**
  * What the committee asks of a site besides training: to evaluate each committed model on the site's own test rows, and
  * to keep the last model as the result of the training.
@@ -5,9 +6,12 @@
  * An aggregator announces such a request until the site has reported. The site asks for the weights only if it lacks
  * them.
  */
-import type { NodeId } from '../../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { hasPersonalModels, predictsPersonally } from '../../../ml/strategies/algorithm.ts';
+import { namePersonalScore } from '../../../ml/training/personal-scores.ts';
+import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import { addReleasedFigures } from '../../../protocols/learning/learner/comparison.ts';
 import {
   judgeEvaluation,
@@ -19,12 +23,17 @@ import { continueScore } from '../../../protocols/learning/private-training/site
 import { joinSpending, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { modelReceived } from '../../../protocols/learning/training/site-delivery.ts';
 import type { SiteReport } from '../../../protocols/learning/training/site-figures.ts';
+import { predictorFields } from '../../../protocols/learning/training/strategy.ts';
 import { beginComparison, compareEarlyIfReleased, confirmFinalModel, recordComparison } from './comparing.ts';
-import { learnerSiteOf, type SiteEvaluation, type WorkerArguments } from './context.ts';
+import { learnerSiteOf, type SiteEvaluation, type WorkerArguments, type WorkerContext } from './context.ts';
+import { settleState } from './settling.ts';
 import type { EventOf, WorkerStep } from './step.ts';
 
 /** Answers an announced request if the site has the result or the model already, and otherwise asks for the model. */
-function answerAnnouncement(step: WorkerStep, { from, message: { round, purpose } }: EventOf<'ModelAnnounced'>): void {
+function answerAnnouncement(step: WorkerStep, { from, message }: EventOf<'ModelAnnounced'>): void {
+  const { round, purpose, counted } = message;
+  // Once the next round has opened, the state is settled already.
+  if (round >= step.state.round && parseNodeId(from)?.role === 'aggregator') settleState(step, round, counted);
   const { options, evaluation, finishedModelRound, wanted, weights, pace } = step.state;
   if (options.sites === undefined) return;
   if (purpose === 'keep' && finishedModelRound === round) return confirmFinalModel(step, from, round);
@@ -75,7 +84,9 @@ function beginEvaluation(step: WorkerStep, asker: NodeId, { round, weights }: Mo
   });
   if (task === undefined) return finishEvaluation(step, evaluation, {});
   step.set({ evaluation: task.type === 'vault' ? { ...evaluation, weights } : evaluation });
-  step.issue(task.type === 'compute' ? compareEarlyIfReleased(step.state, task) : task);
+  if (task.type !== 'compute') return step.issue(task);
+  const input = { ...(task.input as ValueMap), ...predictorFields(options, undefined) };
+  step.issue(compareEarlyIfReleased(step.state, { ...task, input }));
 }
 
 /** Starts the evaluation under differential privacy, once the vault has answered the request for its noise. */
@@ -87,9 +98,18 @@ function evaluateSentModel(step: WorkerStep, { from, message }: EventOf<'Evaluat
   beginEvaluation(step, from, message);
 }
 
+/** Where each site predicts in its own way, the figures of the shared weights would mislead. */
+function addPersonalScore({ options, kept }: WorkerContext, result: Value): Value {
+  if (!hasPersonalModels(options.strategy)) return result;
+  const { sums: _, probabilities: __, ...plain } = result as TrainerReport;
+  const personal = namePersonalScore(kept?.score);
+  if (predictsPersonally(options.strategy)) return { ...plain, metrics: personal, unmeasured: ['loss', 'accuracy'] };
+  return { ...(result as ValueMap), metrics: { ...plain.metrics, ...personal } };
+}
+
 function reportSiteMetrics(step: WorkerStep, { result }: EventOf<'computed'>): void {
   const evaluation = step.state.evaluation!;
-  const measured = addReleasedFigures(step.state.options, result);
+  const measured = addPersonalScore(step.state, addReleasedFigures(step.state.options, result));
   const { report, warnings } = judgeEvaluation(learnerSiteOf(step.state), evaluation.round, measured);
   step.issue(...warnings);
   recordComparison(step, result);

@@ -3,12 +3,15 @@
  * evaluates models on its own data, compresses the update (compressing.ts), and saves its own state.
  *
  * The state is saved together with the update, before the update is sent. A worker that restarts in that round sends
- * the same update again and does not train, so a round advances the worker's state only once.
+ * the same update again and does not train, so a round advances the worker's state only once. settling.ts undoes that
+ * advance if the round does not count the update.
  */
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { hasPersonalModels } from '../../../ml/strategies/algorithm.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import { makeStepsInput, type TrainResult } from '../../../ml/tasks/local-training.ts';
+import { type PersonalScore, namePersonalScore } from '../../../ml/training/personal-scores.ts';
 import { warnOfSmallCount } from '../../../protocols/learning/learner/releases.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { chooseSteps } from '../../../protocols/learning/training/local-work.ts';
@@ -44,13 +47,15 @@ export function trainingInput({
   presence,
   kept,
   broadcast,
+  addressed,
+  committed,
 }: WorkerContext): ValueMap {
   const { model, seed, strategy, clientTest, workerMomentum } = options;
   const shard = options.sites
     ? siteDataOf(options).train
     : present(storedShard, 'the shard of a worker that trains').shard;
   // The residual belongs to the compression, which adds it to the update after the training.
-  const { residual: _, ...trainingState } = kept ?? {};
+  const { residual: _, score: __, ...trainingState } = kept ?? {};
   const measure = whatToMeasure(options);
   const hyperparameters = hyperparametersOf(options, round);
   const { samples, batchMin } = siteDataOf(options);
@@ -77,6 +82,9 @@ export function trainingInput({
     ...(workerMomentum ? { workerMomentum } : {}),
     ...(options.withoutData?.includes(presence.self) && { claimedSamples: storedShard!.samples }),
     ...(strategy && { strategy, ...(broadcast && { broadcast }) }),
+    ...(addressed && { addressed }),
+    ...(committed?.isLost === true && { isStateLost: true }),
+    ...(options.sites && hasPersonalModels(strategy) && { test: siteDataOf(options).test }),
     ...(kept && needsTrainingState && { kept: trainingState }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
     ...(measure && { measure }),
@@ -100,8 +108,8 @@ function localStepsFields(options: WorkerContext['options'], steps: number, rows
 
 /** Whether the result of a training needs further steps before its update may be sent. */
 export function resultNeedsPostprocessing({ context, event }: WorkerArguments): boolean {
-  const { compression, sites } = context.options;
-  if (protectsUpdate(context) || compression !== undefined || sites !== undefined) return true;
+  const { compression, sites, strategy } = context.options;
+  if (protectsUpdate(context) || (compression ?? sites ?? strategy?.algorithm) !== undefined) return true;
   const { kept, metrics, numerics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
   return kept !== undefined || metrics !== undefined || numerics !== undefined;
 }
@@ -135,21 +143,29 @@ function modelsToEvaluate({ options, weights }: WorkerContext, own: TrainResult[
   if (test === null && options.sites?.format) return [];
   return [
     { name: 'shared', weights: present(weights, 'the model of the round'), test },
-    { name: 'personal', ...own, test },
+    ...(own.weights === undefined ? [] : [{ name: 'personal', weights: own.weights, test }]),
   ];
 }
 
 /** Keeps the result of a training in `trained` for the postprocessing, and drops the rows that the vault has opened. */
 function recordTrainingResult(step: WorkerStep, { result }: EventOf<'computed'>): void {
-  const { options, round, opened } = step.state;
-  const { update, samples, loss, kept = null, metrics, own, numerics, report } = result as unknown as TrainResult;
+  const { options, round, opened, committed: before } = step.state;
+  const { update, samples, loss, kept: changed, metrics, own, numerics, report } = result as unknown as TrainResult;
+  // An update of zero, which hides a failure, leaves the state as it is.
+  const kept = changed ?? before?.kept ?? null;
   const weight = weighUpdate(step, samples);
   const trained = {
     round,
     update,
     samples: weight,
     kept,
-    figures: finiteMetrics({ rate: hyperparametersOf(options, round).rate, loss, ...metrics }),
+    ...(before && { before }),
+    figures: finiteMetrics({
+      rate: hyperparametersOf(options, round).rate,
+      loss,
+      ...metrics,
+      ...namePersonalScore(changed?.score),
+    }),
     toEvaluate: modelsToEvaluate(step.state, own),
     ...(options.secureAggregation && { basis: basisOf(step.state) }),
     ...(numerics !== undefined && { numerics }),
@@ -241,7 +257,9 @@ function releaseUpdate(step: WorkerStep): void {
   const weight = options.secureAggregation === undefined ? samples : 1;
   step.set({ update, samples: weight, kept, submitted: null, attempt: 0, redirects: 0 });
   if (kept !== null) step.observe('worker-state-kept', { round, kept });
-  if (options.clientMetrics === true) step.observe('client-trained', { round, samples, ...figures });
+  if (options.clientMetrics === true || kept?.score !== undefined) {
+    step.observe('client-trained', { round, samples, ...figures });
+  }
   step.observe('update-sent', { round, update: update.blob });
 }
 
@@ -251,6 +269,12 @@ export function selectionMetrics({ options, trained }: WorkerContext): {
 } {
   const lossRms = trained?.figures['lossRms'];
   return lossRms !== undefined && selectionNeedsMetrics(options) ? { metrics: { lossRms } } : {};
+}
+
+/** The score of the personal model, if the rows were dealt. A site reports its score with its evaluations instead. */
+export function personalScoreField({ options, kept }: WorkerContext): { readonly personal?: PersonalScore } {
+  const isDealt = options.sites === undefined && options.consent === undefined;
+  return isDealt && kept?.score !== undefined ? { personal: kept.score } : {};
 }
 
 /** The actions of this file, under their names in the chart. */

@@ -11,10 +11,10 @@ import { addVersion } from '../../../platform/model-version.ts';
 import { readOptionalFile } from '../../../platform/optional-file.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import type { Comparison } from '../../../protocols/learning/learner/comparison-task.ts';
+import { makePersonalModelFile } from '../../../protocols/learning/result/personal-results.ts';
 import {
   describeComparison,
   makeComparisonFile,
-  makePersonalModelFile,
   replacesComparison,
 } from '../../../protocols/learning/result/site-results.ts';
 import { hasOtherSplit } from '../../../protocols/learning/training/resumed-split.ts';

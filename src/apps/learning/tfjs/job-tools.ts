@@ -95,5 +95,11 @@ export function makeTfjsTools(tools: JobTools): TfjsTools {
     modelGradients: convertTool('modelGradients', writeModel, tools.modelGradients),
     modelOutputs: convertTool('modelOutputs', writeModel, tools.modelOutputs),
     aggregate: (parts) => aggregate([...parts]),
+    weightedSum: convertTool(
+      'weightedSum',
+      'write the sum with tensors, as in a.add(b.mul(factor))',
+      tools.weightedSum,
+    ),
+    drawWeights: (index) => toTensors(tools.drawWeights(index)),
   };
 }

@@ -7,6 +7,7 @@ import type { JobRows } from '../../../ml/own-jobs/job-rows.ts';
 import type { JobTools } from '../../../ml/own-jobs/job-tools.ts';
 import type { OptimizerSettings } from '../../../ml/own-jobs/named-optimizer.ts';
 import type { Named } from '../../../ml/own-jobs/tensors.ts';
+import type { TwoFunctionMaker } from '../../../ml/strategies/two-functions.ts';
 
 /** The second argument of a job's function in TensorFlow.js: the tools of a plain job, and `gradients`. */
 export interface TfjsTools extends Omit<JobTools<Tensor>, 'minimize'> {
@@ -35,3 +36,6 @@ export interface TfjsTools extends Omit<JobTools<Tensor>, 'minimize'> {
 
 /** The `job` that `tfjsJobs` gives. */
 export type TfjsJobMaker = JobMaker<Tensor, TfjsTools>;
+
+/** The `defineStrategy` that `tfjsStrategies` gives. */
+export type TfjsStrategyMaker = TwoFunctionMaker<Tensor, TfjsTools>;

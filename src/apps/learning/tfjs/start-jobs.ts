@@ -1,5 +1,5 @@
-/** The public function for jobs in TensorFlow.js, which is loaded only when this function is called. */
-import type { TfjsJobMaker } from './job-types.ts';
+/** The public functions for jobs and strategies in TensorFlow.js, which is loaded only when one of them is called. */
+import type { TfjsJobMaker, TfjsStrategyMaker } from './job-types.ts';
 
 /**
  * Starts TensorFlow.js, and gives a `job` whose functions and tools take and return its tensors. Orrery frees those
@@ -30,4 +30,28 @@ export async function tfjsJobs(): Promise<TfjsJobMaker> {
   const [{ startTfjs }, { tfjsJob }] = await Promise.all([import('./backend.ts'), import('./jobs.ts')]);
   await startTfjs();
   return tfjsJob;
+}
+
+/**
+ * Starts TensorFlow.js, and gives a `defineStrategy` whose functions and tools take and return its tensors.
+ *
+ * @example
+ * ```ts
+ * import * as tf from '@tensorflow/tfjs-core';
+ * import { tfjsStrategies } from 'orrery/tfjs';
+ *
+ * const defineStrategy = await tfjsStrategies();
+ *
+ * export default defineStrategy({
+ *   local: ({ weights }, { minimize, outputs }) =>
+ *     minimize(weights, (at, { x, y }) => {
+ *       const logits = x.matMul(at['layer1.weight']!, false, true).add(at['layer1.bias']!);
+ *       return tf.losses.softmaxCrossEntropy(tf.oneHot(y, outputs), logits, undefined, 0.1);
+ *     }),
+ * });
+ * ```
+ */
+export async function tfjsStrategies(): Promise<TfjsStrategyMaker> {
+  await tfjsJobs();
+  return (await import('./jobs.ts')).tfjsStrategy;
 }

@@ -26,12 +26,14 @@ type Measures = Readonly<Record<string, number>>;
 export interface DeliveredResult {
   /** The content of metrics.json, and the same as lines of a terminal. */
   readonly stated?: { readonly document: object; readonly lines: readonly string[] };
-  /** The delivered model, where the protocol has no `outcome` that names it. */
+  /** The delivered model, in place of any that the protocol's `outcome` names. */
   readonly modelFile?: Uint8Array;
   /** Files that belong to single nodes, by their paths below the run's folder of further models. */
   readonly filesOfNodes?: ReadonlyMap<string, Uint8Array>;
   /** @internal The pieces of the CSV file that lists which node has which rows. */
   readonly rowList?: readonly Uint8Array[];
+  /** @internal Makes the pieces of the CSV file that lists which workers each round has counted. */
+  readonly makeAttendanceFile?: () => readonly Uint8Array[] | undefined;
   /** @internal The rule of aggregation that the scenario names, if no role has applied it or tried to. */
   readonly unusedRule?: string;
   /** The run's measures, of which those of a model describe the delivered one. */

@@ -12,6 +12,7 @@ import type { ComputeCommand, RecordCommand } from '../../../kernel/contract.ts'
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { parameterCount, type DataModel } from '../../../ml/models/models.ts';
+import { hasFunction } from '../../../ml/strategies/algorithm.ts';
 import type { Strategy } from '../../../ml/strategies/strategy.ts';
 import { OwnMetrics, type TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import type { StepSettings } from '../../../ml/training/training-alone.ts';
@@ -80,6 +81,9 @@ export function whyNoComparison(options: Options): string | undefined {
   const { model, resumed, trainAlone } = options;
   const { train, test } = siteDataOf(options);
   if (model.name === 'process' && model.plan !== undefined) return 'a Flower client trains only as its server orders';
+  if (hasFunction(options.strategy, 'predict')) {
+    return 'the strategy predicts by its own function, which a site alone lacks';
+  }
   if (train === null) return 'its trainer reads the data itself, so no rows can be set aside to find how long to train';
   if (test === null) return 'it holds out no rows';
   if (resumed !== undefined) return 'the training was resumed, so its first weights have learned from other sites';

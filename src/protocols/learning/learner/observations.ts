@@ -110,3 +110,21 @@ export const taskFailed = (task: string, reason: string, round: number): RecordC
   kind: 'task-failed',
   data: { task, reason, round },
 });
+
+/** The measures of personal models, without the observations that they come from. */
+export const personalMeasures = [
+  {
+    name: 'personalAccuracy',
+    field: 'personalAccuracy',
+    about: "Share of all learners' held-out rows that their own last personal models get right.",
+    unit: 'share',
+    bounds: { min: 0, max: 1 },
+  },
+  {
+    name: 'personalLoss',
+    field: 'personalLoss',
+    about: "Mean loss of the learners' last personal models on their own held-out rows.",
+    unit: 'nats',
+    bounds: { min: 0 },
+  },
+] as const;

@@ -286,7 +286,6 @@ function prepareProtection(
       role: learners.role,
       workers: learners.count,
       rowsPerWorker,
-      vectors: 1,
       keepsState: false,
       plan: { steps: localSteps, trainings },
     },

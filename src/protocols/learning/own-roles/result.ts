@@ -14,6 +14,7 @@ import { makeResult, type TrainingResult } from '../result/training-result.ts';
 import { findWrongFigures } from '../result/watch.ts';
 import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax, type Contributions } from '../training/contributions.ts';
+import { readRowList } from '../training/row-list.ts';
 import { CompressionUse } from './compression-use.ts';
 import { VectorLineage } from './lineage.ts';
 import type { JobFailure, LearningData, ModelEvaluated } from './observations.ts';
@@ -99,7 +100,7 @@ class OwnRolesWatch implements ResultWatch {
   end(model: string | null, latestMeasures: DeliveredResult['measures'], read: BlobReader): DeliveredResult {
     const result = {
       ...this.#makeDeliveredResult(model, latestMeasures, read),
-      ...this.#readRowList(read),
+      ...readRowList(this.#section.modelProvenance, read),
       ...this.#findUnusedRule(),
     };
     const failureWarnings = Array.from(
@@ -115,12 +116,6 @@ class OwnRolesWatch implements ResultWatch {
     const rule = this.#section.aggregate;
     if (rule.name === 'mean' || this.#isRuleApplied || this.#mayRuleHaveFailed) return {};
     return { unusedRule: rule.name === 'file' ? rule.file : rule.name };
-  }
-
-  /** Reads the list of which node got which row. The result of a deployed node has no such list. */
-  #readRowList(read: BlobReader): Pick<DeliveredResult, 'rowList'> {
-    const pieces = this.#section.modelProvenance?.rowList?.map(({ blob }) => read(blob));
-    return pieces?.every((piece) => piece !== undefined) ? { rowList: pieces } : {};
   }
 
   #makeDeliveredResult(

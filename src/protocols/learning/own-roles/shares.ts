@@ -5,17 +5,14 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { TaskContext } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset, encodeDataset, selectShare, type Dataset } from '../../../ml/data/dataset.ts';
-import { findDataset } from '../../../ml/data/datasets.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
-import { makeRowFinder } from '../../../ml/data/row-origins.ts';
 import { cutPartyShare, type Party } from '../../../ml/data/vertical-shares.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { learnersOf, type LearnerOptions } from '../learner/options.ts';
-import { readingOptionsOf } from '../training/data.ts';
+import { allParties, dealRows, type SharePlaces } from '../training/dealt-rows.ts';
 import type { SectionProvenance } from '../training/provenance.ts';
+import { writeRowList } from '../training/row-list.ts';
 import { dealColumns } from './dealt-columns.ts';
-import { allParties, dealRows, type SharePlaces } from './dealt-rows.ts';
-import { writeRowList } from './row-list.ts';
 import type { PreparedTraining, SupportedOptions } from './section.ts';
 
 /** The options that differ between nodes. */
@@ -65,7 +62,7 @@ export function cutShares(source: ShareSource): Shares {
 
   const all = decodeDataset(blobs.read(options.train), 'training set');
   const testSamples = decodeDataset(blobs.read(options.test), 'test set').labels.length;
-  const dealt = dealRows(options, all, labelsAt !== undefined);
+  const dealt = dealRows({ ...options, nodes: learnersOf(options) }, all, labelsAt !== undefined);
   const ofNodes: [NodeId, OfNode][] =
     labelsAt === undefined
       ? Array.from(dealt.shares, ([node, places]) => [node, writeShare(all, places, blobs)])
@@ -75,12 +72,13 @@ export function cutShares(source: ShareSource): Shares {
         });
   const publicRows = writeRows(all, dealt.publicRows, blobs);
 
-  const dataset = present(findDataset(raw.dataset, readingOptionsOf(raw, input.files)), `dataset ${raw.dataset}`);
-  const findRow = makeRowFinder(dataset, { ...input, seed: raw.seed }, all.labels.length + testSamples);
   return {
     testSamples,
     ...(publicRows !== null && { public: publicRows, publicSamples: dealt.publicRows.length }),
     ofNodes: Object.fromEntries(ofNodes),
-    modelProvenance: { ...options.modelProvenance, rowList: writeRowList(dealt, testSamples, findRow, input.write) },
+    modelProvenance: {
+      ...options.modelProvenance,
+      rowList: writeRowList(raw, input, dealt, { train: all.labels.length, test: testSamples }),
+    },
   };
 }

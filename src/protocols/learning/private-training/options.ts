@@ -24,6 +24,7 @@ import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import type { Schedule } from '../../../ml/strategies/schedules.ts';
+import type { Strategy } from '../../../ml/strategies/strategy.ts';
 import { layoutOf } from '../../../ml/tasks/task-blobs.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { consentColumnsAbout, RawConsentColumns } from '../../data-sets/words.ts';
@@ -269,8 +270,8 @@ interface Training {
   readonly aggregate: AggregationRule;
   readonly workers: number;
   readonly rowsPerWorker: number;
-  /** Vectors of the model's length in an update. */
-  readonly vectors: number;
+  /** Decides what an update holds beside the change of the model. */
+  readonly strategy?: Strategy | undefined;
   /** Whether workers carry personal layers or a strategy's state from round to round. */
   readonly keepsState: boolean;
   /** The role of the workers; `worker` if it is left out. */
@@ -524,7 +525,7 @@ function preparePrivacy(
     );
   }
   if (mechanism === 'dp-sgd') return privacy;
-  if (training.vectors > 1) {
+  if (training.strategy?.algorithm === undefined && training.strategy?.updateVectors === 2) {
     refuse('dp-fedavg clips one vector, and this strategy sends two: take another one', 'strategy');
   }
   if (training.keepsState && sharesPersons) {
@@ -547,7 +548,7 @@ function preparePrivacy(
 
 function prepareSums(
   raw: RawOptions,
-  { aggregate, workers, model, vectors }: Training,
+  { aggregate, workers, model, strategy }: Training,
   perRound: number,
 ): SecureSumOptions | undefined {
   refuseLeaks(raw, 'secure aggregation');
@@ -565,10 +566,7 @@ function prepareSums(
     refuse('a rule sees only sums of groups, and no single worker: remove this key', 'trustedWorker');
   }
   const given = raw.secureAggregation ?? Schema.decodeUnknownSync(RawSecureSumOptions)({});
-  const length = contributionLengthOf(
-    layoutOf({ model, strategy: { updateVectors: vectors } }),
-    raw.privacy?.mechanism,
-  );
+  const length = contributionLengthOf(layoutOf({ model, strategy }), raw.privacy?.mechanism);
   if (given.threshold === 'present') {
     if (raw.privacy?.mechanism === 'dp-fedavg') {
       refuse(

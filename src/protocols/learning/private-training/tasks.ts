@@ -11,17 +11,16 @@ import { bytesOfFloats } from '../../../ml/floats.ts';
 import { addSums, mergeableMean, type PartialSum, type WeightedUpdate } from '../../../ml/merging/merge.ts';
 import { meanUpdateOf } from '../../../ml/merging/wide-sums.ts';
 import { forwardOperations, parameterCount, type Model } from '../../../ml/models/models.ts';
-import { clearRanges, unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
+import { clearRanges } from '../../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { contributionLengthOf, decodeClipped, decodeWeighted } from '../../../ml/privacy/contribution.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { addTotal } from '../../../ml/statistics/tallies.ts';
-import { applyMean, applyRule, lengthOf } from '../../../ml/tasks/merging-tasks.ts';
+import { applyMean, applyRule } from '../../../ml/tasks/merging-tasks.ts';
 import { workOfRule } from '../../../ml/tasks/rule-merging.ts';
-import { layoutOf, readVector } from '../../../ml/tasks/task-blobs.ts';
+import { layoutOf, lengthOf, listUnreleased, readVector, samplesOf } from '../../../ml/tasks/task-blobs.ts';
 import { defineLearningTask } from '../../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, TrainInput } from '../../../ml/tasks/task-inputs.ts';
-import { samplesOf } from '../../../ml/tasks/training-tasks.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { trainOnOrder } from '../learner/training.ts';
 import { sumClientsMax, type SecureSumOptions } from '../secure-sum/options.ts';
@@ -134,7 +133,7 @@ function readTotal(
   if (!integers.every(Number.isSafeInteger)) throw new TaskRefused('a total holds numbers that are no integers');
   if (clipping === undefined) return { sum: decodeWeighted(integers, input.samplesUnit), unclipped: null };
   // The unreleased coordinates hold only noise.
-  return decodeClipped(clearRanges(integers, unreleasedRangesOf(input.model)), clipping, clipping.expected);
+  return decodeClipped(clearRanges(integers, listUnreleased(input)), clipping, clipping.expected);
 }
 
 /**
@@ -164,10 +163,12 @@ export const mergeTotalsTask = defineLearningTask({
       samples: sum.samples,
       delta: mergeableMean(meanUpdateOf(sum, layout), layout.wide),
     });
+    // The true number of updates is private, and must not affect the model.
+    const step = input.clipping ? { ...input, count: input.clipping.expected * groups.length } : input;
     const next =
       rule.name === 'mean'
-        ? applyMean(input, sums.reduce(addSums), context)
-        : applyRule(rule, input, sums.map(asUpdate), context);
+        ? applyMean(step, sums.reduce(addSums), context)
+        : applyRule(rule, step, sums.map(asUpdate), context);
     if (groups[0]!.unclipped === null) return next;
     return { ...next, unclipped: groups.reduce((sum, { unclipped }) => sum + unclipped!, 0) / groups.length };
   },

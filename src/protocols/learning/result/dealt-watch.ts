@@ -7,13 +7,21 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { hasSharedPredictor, predictsPersonally } from '../../../ml/strategies/algorithm.ts';
+import type { Strategy } from '../../../ml/strategies/strategy.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { defined, type CarriedState } from '../round-commit/carried.ts';
 import { listedSitesMax, type Contributions } from '../training/contributions.ts';
+import { readRowList } from '../training/row-list.ts';
+import type { StrategyOptions } from '../training/strategy.ts';
 import { countRows, differsFromFirst, scoreDeliveredModel, type DealtOptions, type TestScores } from './dealt-data.ts';
 import { DealtLosses } from './dealt-losses.ts';
+import { makeDeliveredFile, withPredictor } from './delivered-file.ts';
 import { listBriefLines } from './description.ts';
+import { FailedFunctions } from './failed-functions.ts';
 import { ObservedRounds, type WeighUpdates } from './observed-rounds.ts';
+import { PersonalResults } from './personal-results.ts';
 import { listExpectedSites, makeResult, type ResultWay, type TrainingResult } from './training-result.ts';
 
 type Measures = DeliveredResult['measures'];
@@ -32,6 +40,11 @@ export class DealtWatch implements ResultWatch {
   /** Gossiping nodes go on when their training fails. These are the ones whose open round has failed. */
   readonly #failing = new Set<NodeId>();
   readonly #losses: DealtLosses;
+  readonly #personal: PersonalResults;
+  readonly #failures: FailedFunctions;
+  readonly #attackers = new Set<NodeId>();
+  /** What the strategy has sent with the model of the highest round. */
+  #broadcast: BlobRef | undefined;
   /** The best round so far, if the training has early stopping. */
   #bestRound: number | undefined;
   #hasLearned = false;
@@ -44,7 +57,18 @@ export class DealtWatch implements ResultWatch {
   constructor(section: ValueMap, way: ResultWay) {
     this.#section = section as ValueMap & DealtOptions;
     this.#losses = new DealtLosses(this.#section, [this.#section.train]);
+    this.#personal = new PersonalResults(section);
+    this.#failures = new FailedFunctions(section);
     this.#way = way;
+  }
+
+  get #strategy(): Strategy | undefined {
+    return (this.#section as StrategyOptions).strategy;
+  }
+
+  get neededBlobs(): readonly string[] {
+    const broadcast = hasSharedPredictor(this.#strategy) ? this.#broadcast : undefined;
+    return [...this.#personal.neededBlobs, ...(broadcast === undefined ? [] : [broadcast.blob])];
   }
 
   /** Whether the result lists the workers: not if they are too many, or for the quadratic model, which has no data. */
@@ -55,6 +79,9 @@ export class DealtWatch implements ResultWatch {
   observe(observation: Observation): void {
     const { kind, node, data, honest } = observation;
     if (this.#listsWorkers) this.#rounds.observe(observation);
+    this.#personal.observe(observation);
+    this.#failures.observe(observation);
+    if (!honest) this.#attackers.add(node);
 
     if (kind === 'shard-stored') this.#storedRows.set(node, Number(data['samples']));
     else if (kind === 'task-failed') this.#noteFailure(observation);
@@ -89,7 +116,10 @@ export class DealtWatch implements ResultWatch {
     if (round < this.#round) return;
     if (round > this.#round) this.#models.clear();
     this.#round = round;
-    if (isKind(observation, 'round-closed')) this.#bestRound = observation.data.carried?.best?.round;
+    if (isKind(observation, 'round-closed')) {
+      this.#bestRound = observation.data.carried?.best?.round;
+      this.#broadcast = observation.data.carried?.broadcast;
+    }
 
     // A committee has one model in a round, which its evaluation does not name.
     const weights = data['weights'] ?? [...this.#models.keys()][0];
@@ -98,11 +128,29 @@ export class DealtWatch implements ResultWatch {
   }
 
   end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult {
-    const described = model === null ? { measures: latest } : this.#describe(model, latest, read);
+    const described =
+      model === null ? { measures: latest } : this.#addPersonal(this.#describe(model, latest, read), read(model), read);
     const cause = this.#firstFailure ?? this.#firstSkip;
     const areAllZero = this.#hiddenFailures > 0 && this.#hiddenFailures >= this.#maskedUpdates;
     if ((this.#hasLearned && !areAllZero) || cause === undefined) return described;
     return { ...described, whyFruitless: `no worker contributed to the training (${cause})` };
+  }
+
+  #addPersonal(shared: DeliveredResult, weights: Uint8Array | undefined, read: BlobReader): DeliveredResult {
+    const files = Array.from(
+      this.#personal.makeModelFiles(weights, read),
+      ([worker, file]) => [`${worker}.safetensors`, file] as const,
+    );
+    const broadcast = this.#broadcast && hasSharedPredictor(this.#strategy) ? read(this.#broadcast.blob) : undefined;
+    return {
+      ...shared,
+      ...this.#personal.attendance,
+      ...this.#failures.warnings,
+      ...readRowList(this.#section.modelProvenance, read),
+      ...(files.length > 0 && { filesOfNodes: new Map(files) }),
+      ...(weights && broadcast && { modelFile: makeDeliveredFile(this.#section, weights, broadcast) }),
+      measures: { ...shared.measures, ...this.#personal.measure((worker) => !this.#attackers.has(worker)) },
+    };
   }
 
   #describe(model: string, latest: Measures, read: BlobReader): DeliveredResult {
@@ -114,11 +162,19 @@ export class DealtWatch implements ResultWatch {
       return scores === undefined ? { measures: latest } : replaceScores(latest, scores);
     }
 
-    const scored = scoreDeliveredModel(section, { round, weights, scores }, read);
+    const scoredModel = withPredictor(section, weights);
+    const scored = predictsPersonally(this.#strategy)
+      ? {}
+      : scoreDeliveredModel(section, { round, weights: scoredModel, scores }, read);
     const hasMoved = differsFromFirst(section, weights, read);
     const lineage = { sites: this.#countWorkers(holder, read), ...defined({ hasMoved }) };
     const received = { round, ...defined({ bestRound: this.#bestRound }), ...scored, lineage };
-    const plain = makeResult(received, section, this.#way, this.#losses.findHistory(scored.evaluation, weights, read));
+    const plain = makeResult(
+      received,
+      section,
+      this.#way,
+      this.#losses.findHistory(scored.evaluation, scoredModel, read),
+    );
     const warning = scores?.warning;
     const result = warning === undefined ? plain : { ...plain, warnings: [...(plain.warnings ?? []), warning] };
     const stated = { document: result, lines: listBriefLines(result) };

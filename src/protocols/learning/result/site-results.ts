@@ -10,24 +10,11 @@ import type { Observation } from '../../../kernel/properties.ts';
 import { alignedLines } from '../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
-import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
-import { withPersonalValues } from '../../../ml/strategies/strategy.ts';
 import type { ComparedFigures, Comparison } from '../learner/comparison-task.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
-import { asTrainedSection, trainedModelFile } from '../training/provenance.ts';
+import { asTrainedSection } from '../training/provenance.ts';
 import { isKind, roundFigure, siteFileNames, tabulateComparisons } from '../training/site-delivery.ts';
-import type { StrategyOptions } from '../training/strategy.ts';
-
-/**
- * The whole model with a site's personal layers. The file states no terms of privacy, because no artifact describes it,
- * and it must not be mistaken for the file that the artifact describes.
- */
-export function makePersonalModelFile(section: ValueMap, shared: Uint8Array, values: Uint8Array): Uint8Array {
-  const trained = asTrainedSection(section);
-  const { strategy } = section as StrategyOptions;
-  const weights = withPersonalValues(strategy!, trained.model, floatsOfBytes(shared), floatsOfBytes(values));
-  return trainedModelFile(trained, bytesOfFloats(weights));
-}
+import { PersonalResults } from './personal-results.ts';
 
 const verdicts: Readonly<Record<ComparedFigures['joining'], string>> = {
   paid: 'Joining paid',
@@ -64,31 +51,23 @@ const shownSitesMax = 10;
 export class SiteResultsWatch {
   readonly #section: ValueMap;
   readonly #comparisons = new Map<NodeId, Comparison>();
-  /** By site, the SHA-256 of its newest personal layers. */
-  readonly #layers = new Map<NodeId, string>();
-  /** Like `#layers`, but only for the sites that have the finished model. */
-  readonly #finalLayers = new Map<NodeId, string>();
+  readonly personal: PersonalResults;
+  /** The sites that have the finished model. */
+  readonly #served = new Set<NodeId>();
 
   constructor(section: ValueMap) {
     this.#section = section;
+    this.personal = new PersonalResults(section);
   }
 
   observe(observation: Observation): void {
     const { kind, node } = observation;
-    if (isKind(observation, 'worker-state-kept')) {
-      const { personal } = observation.data.kept;
-      if (personal !== undefined) this.#layers.set(node, personal.blob);
-    }
-    if (kind === 'model-received' && this.#layers.has(node)) this.#finalLayers.set(node, this.#layers.get(node)!);
+    this.personal.observe(observation);
+    if (kind === 'model-received') this.#served.add(node);
     if (!isKind(observation, 'site-compared')) return;
 
     const comparison: Comparison = observation.data;
     if (replacesComparison(comparison, this.#comparisons.get(node))) this.#comparisons.set(node, comparison);
-  }
-
-  /** The blobs that `makeFiles` reads. */
-  get neededBlobs(): readonly string[] {
-    return [...this.#finalLayers.values()];
   }
 
   /** The files of all sites, by their paths. `shared` has the weights of the finished model. */
@@ -97,10 +76,8 @@ export class SiteResultsWatch {
     for (const [site, comparison] of this.#comparisons) {
       files.set(`${site}/${siteFileNames.comparison}`, makeComparisonFile(comparison));
     }
-    for (const [site, blob] of this.#finalLayers) {
-      const values = read(blob);
-      if (shared === undefined || values === undefined) continue;
-      files.set(`${site}/${siteFileNames.personalModel}`, makePersonalModelFile(this.#section, shared, values));
+    for (const [site, file] of this.personal.makeModelFiles(shared, read)) {
+      if (this.#served.has(site)) files.set(`${site}/${siteFileNames.personalModel}`, file);
     }
     return files;
   }

@@ -9,6 +9,7 @@ import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
+import { hasFunction } from '../../../ml/strategies/algorithm.ts';
 import { addUp, HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { estimateScores, NoisedPool, type EstimatedScores } from '../learner/noised-scores.ts';
 import type { Learners } from '../learner/options.ts';
@@ -19,6 +20,7 @@ import { asTrainedSection } from '../training/provenance.ts';
 import { hasOtherSplit, otherSplitWarning } from '../training/resumed-split.ts';
 import { EarlierFigures, siteMeanNames } from '../training/site-figures.ts';
 import { hasAllFigures, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import type { StrategyOptions } from '../training/strategy.ts';
 import { warnOfConvergence } from './convergence.ts';
 import { addMarginToMetrics, readScoreGroups, ResultCurves } from './curves.ts';
 import type { WeighUpdates } from './observed-rounds.ts';
@@ -182,7 +184,9 @@ export function makeResult(
   const sites = listSites(received, section, evaluation);
   const resumedRounds = sites && (section['resumed'] as { readonly round: number } | undefined)?.round;
   const note = isUnscored ? undefined : writeNote(received, section, way, evaluation);
-  const details = defined({ resumedRounds, bestRound, stopped, evaluation, note, hasMoved: lineage?.hasMoved, sites });
+  // A strategy with its own predictor may learn without moving the weights.
+  const hasMoved = hasFunction((section as StrategyOptions).strategy, 'predict') ? undefined : lineage?.hasMoved;
+  const details = defined({ resumedRounds, bestRound, stopped, evaluation, note, hasMoved, sites });
   const result = { format: 1, round, ...details } as const;
 
   const generalWarnings = listWarnings(result, {

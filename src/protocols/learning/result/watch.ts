@@ -17,6 +17,7 @@ import { hasOtherSplit, whyUnscored } from '../training/resumed-split.ts';
 import { EarlierFigures, siteMeanNames, type LowestLoss, type ShownEvaluation } from '../training/site-figures.ts';
 import { DealtWatch } from './dealt-watch.ts';
 import { describeResult, isTrainingResult, listResultLines } from './description.ts';
+import { FailedFunctions } from './failed-functions.ts';
 import { ObservedRounds, type WeighUpdates } from './observed-rounds.ts';
 import { SiteResultsWatch } from './site-results.ts';
 import { makeResult, readReceived, type Received, type ResultFigures, type ResultWay } from './training-result.ts';
@@ -37,7 +38,11 @@ export function replaceFigures(
 ): Measures {
   const others = Object.entries(latest).filter(([name]) => !(name in siteMeanNames) && !name.startsWith('metrics.'));
   const named = Object.entries(metrics).map(([name, mean]) => [`metrics.${name}`, mean] as const);
-  return { ...Object.fromEntries([...others, ...named]), ...defined({ accuracy, loss }) };
+  const { personalAccuracy, personalLoss } = metrics;
+  return {
+    ...Object.fromEntries([...others, ...named]),
+    ...defined({ accuracy, loss, personalAccuracy, personalLoss }),
+  };
 }
 
 class SitesWatch implements ResultWatch {
@@ -45,6 +50,7 @@ class SitesWatch implements ResultWatch {
   readonly #way: ResultWay;
   readonly #rounds = new ObservedRounds();
   readonly #ofSites: SiteResultsWatch;
+  readonly #failures: FailedFunctions;
   /** By model: the receipt whose figures cover the most rows. A late site may have heard of no others. */
   readonly #receipts = new Map<unknown, { readonly node: NodeId; readonly received: Received }>();
   /** The pooled figures from before the last quarter of the training, for a model that comes without them. */
@@ -55,16 +61,18 @@ class SitesWatch implements ResultWatch {
   constructor(section: ValueMap, way: ResultWay) {
     this.#section = section;
     this.#way = way;
+    this.#failures = new FailedFunctions(section);
     this.#ofSites = new SiteResultsWatch(section);
   }
 
   get neededBlobs(): readonly string[] {
-    return this.#ofSites.neededBlobs;
+    return this.#ofSites.personal.neededBlobs;
   }
 
   observe(observation: Observation): void {
     const { kind, node, data, honest } = observation;
     this.#rounds.observe(observation);
+    this.#failures.observe(observation);
     // A comparison rests on the held-out rows too.
     if (kind !== 'site-compared' || !hasOtherSplit(this.#section)) this.#ofSites.observe(observation);
     if (kind === 'task-failed' || kind === 'site-left') this.#firstFailure ??= `${node}: ${String(data['reason'])}`;
@@ -93,7 +101,12 @@ class SitesWatch implements ResultWatch {
     const reasons = Object.entries(siteMeanNames)
       .filter(([name, mean]) => !(name in delivered.measures) && `metrics.${mean}` in delivered.measures)
       .map(([name]) => [name, `${name} is known only as a mean of the sites' own scores; ${remedy}`] as const);
-    return { ...delivered, whyOmitted: Object.fromEntries(reasons) };
+    return {
+      ...delivered,
+      ...this.#ofSites.personal.attendance,
+      ...this.#failures.warnings,
+      whyOmitted: Object.fromEntries(reasons),
+    };
   }
 
   #describeModel(model: string | null, latest: Measures): DeliveredResult {

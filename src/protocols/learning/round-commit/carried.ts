@@ -15,9 +15,14 @@ export type ServerState = { readonly state?: BlobRef; readonly broadcast?: BlobR
 
 /**
  * All that a round hands to the next. `history` is what selection by utility knows of the workers, `clip` the adaptive
- * norm.
+ * norm, and `lastCounted` the table of attendance.ts.
  */
-export type CarriedState = ServerState & { readonly history?: BlobRef; readonly best?: Best; readonly clip?: number };
+export type CarriedState = ServerState & {
+  readonly history?: BlobRef;
+  readonly lastCounted?: BlobRef;
+  readonly best?: Best;
+  readonly clip?: number;
+};
 
 /** The workers of a round. Draw 1 selects them; each later draw adds workers in place of missing ones. */
 export type RoundSelection = {
@@ -40,6 +45,7 @@ export const optionalClip = Schema.optionalKey(Schema.Finite.check(Schema.isBetw
 export const CarriedSchema = Schema.Struct({
   ...serverStateFields,
   history: optionalBlob,
+  lastCounted: optionalBlob,
   best: Schema.optionalKey(BestSchema),
   clip: optionalClip,
 });

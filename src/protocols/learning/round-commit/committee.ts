@@ -256,13 +256,17 @@ export function disputeEntry(state: RoundCommitState, index: number, term: numbe
  * only its model, and may need this member to commit it.
  */
 export function forgetUnverified(state: RoundCommitState, leaderLacksInputs: boolean = false): CommitteeOutcome {
-  return turnOf(state, (step) => {
-    const entry = firstUnverified(state);
-    if (entry === undefined || entry.disputed || state.standing === 'leader') return;
-    const comesWithModel = entry.index <= state.knownCommitted || (leaderLacksInputs && entry.term < state.term);
-    if (!comesWithModel) return;
+  const entry = firstUnverified(state);
+  if (entry === undefined || entry.disputed) return turnOf(state, () => {});
+  const comesWithModel = entry.index <= state.knownCommitted || (leaderLacksInputs && entry.term < state.term);
+  return comesWithModel ? forgetEntriesFrom(state, entry.index) : turnOf(state, () => {});
+}
 
-    const agreedIndex = Math.min(state.agreedIndex, entry.index - 1);
-    change(step, { log: state.log.filter(({ index }) => index < entry.index), agreedIndex });
+/** Drops the entries from an unverified one on, as if their frame had been lost. A leader keeps its log. */
+export function forgetEntriesFrom(state: RoundCommitState, first: number): CommitteeOutcome {
+  return turnOf(state, (step) => {
+    if (state.standing === 'leader') return;
+    const agreedIndex = Math.min(state.agreedIndex, first - 1);
+    change(step, { log: state.log.filter(({ index }) => index < first), agreedIndex });
   });
 }

@@ -45,7 +45,9 @@ export function applyEntry(
     case 'roundClosed': {
       if (ledger.model === null || decree.round !== ledger.round + 1) return next;
       const { round, history, best, clip, earlyEnd } = decree;
-      const handedOn = defined({ state, broadcast, history, best, clip });
+      // A skipped round counts nobody, and leaves the table as it is.
+      const { lastCounted = ledger.carried?.lastCounted } = decree;
+      const handedOn = defined({ state, broadcast, history, lastCounted, best, clip });
       const carried = ledger.carried === undefined && Object.keys(handedOn).length === 0 ? undefined : handedOn;
       const lineage = decree.sites === undefined ? undefined : extendLineage(ledger, decree.sites, decree.model.digest);
       const closed = { ...withSpending(next, decree), round, model, modelBefore: ledger.model };
@@ -60,8 +62,10 @@ export function applyEntry(
     }
     case 'trainingStopped': {
       // No round follows, and a checkpoint's header cannot fit both these fields and the reason.
-      const { carried: _carried, selection: _selection, ...rest } = withSpending(next, decree);
-      return { ...rest, stopReason: decree.reason, ...defined({ stopAskedBy: decree.askedBy }) };
+      const { carried: { lastCounted } = {}, selection: _, ...rest } = withSpending(next, decree);
+      // Sites that get the model still need to know which of their states belongs to it.
+      const carried = lastCounted && { lastCounted };
+      return { ...rest, stopReason: decree.reason, ...defined({ stopAskedBy: decree.askedBy, carried }) };
     }
   }
 }

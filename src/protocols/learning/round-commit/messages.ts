@@ -17,6 +17,7 @@ import {
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { PersonalScore } from '../../../ml/training/personal-scores.ts';
 import type { Checkpoint, Entry as RaftEntry } from '../../raft/member.ts';
 import {
   entriesPerFrameMax,
@@ -63,6 +64,9 @@ const roundFindings = {
   state: Schema.optionalKey(DigestSchema),
   broadcast: Schema.optionalKey(DigestSchema),
   history: Schema.optionalKey(BlobRefSchema),
+  lastCounted: Schema.optionalKey(BlobRefSchema),
+  /** The pooled score of the personal models of the round's workers. */
+  personal: Schema.optionalKey(PersonalScore),
   evaluation: Schema.optionalKey(EvaluationSchema),
   best: Schema.optionalKey(BestSchema),
   clip: optionalClip,

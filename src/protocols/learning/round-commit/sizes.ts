@@ -35,8 +35,10 @@ export const versionBySize = {
 /** A row with the longest id, a digest and a count has 126 bytes. */
 export const listBytesMax = 128 * workersMax;
 
-const selects = (config: ValueMap): boolean =>
-  (config['training'] as ValueMap | undefined)?.['selection'] !== undefined;
+function listsWorkers(config: ValueMap): boolean {
+  const { selection, isTransactional } = (config['training'] ?? {}) as ValueMap;
+  return selection !== undefined || isTransactional === true;
+}
 
 /** The bound on the blobs of a message that may name a list of workers as well. */
 export const orList =
@@ -44,5 +46,5 @@ export const orList =
   (config) =>
     Math.max(
       ...bounds.map((largest) => largest(config)),
-      listsAreBlobs(countOf(config, 'worker')) || selects(config) ? listBytesMax : 0,
+      listsAreBlobs(countOf(config, 'worker')) || listsWorkers(config) ? listBytesMax : 0,
     );

@@ -10,7 +10,7 @@ import { parameterCount } from '../../../ml/models/models.ts';
 import { contributionLengthOf } from '../../../ml/privacy/contribution.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { storedMemoryBytesMax } from '../../../ml/tasks/stored-memory.ts';
-import { layoutOf } from '../../../ml/tasks/task-blobs.ts';
+import { layoutOf, lengthOf } from '../../../ml/tasks/task-blobs.ts';
 import { broadcastBytesMax, stateBytesMax } from '../../../ml/training/attachments.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
 import { largestBodyOf, tablesBytesMax } from '../secure-sum/options.ts';
@@ -18,7 +18,7 @@ import { wordBytes } from '../secure-sum/words.ts';
 import type { CompressionOptions } from './compression.ts';
 import type { LearningOptions } from './learning.ts';
 import type { SiteOptions } from './site-options.ts';
-import { updateFields, vectorsOfUpdate, type StrategyOptions } from './strategy.ts';
+import { updateFields, type StrategyOptions } from './strategy.ts';
 
 type Learned = Pick<LearningOptions, 'model' | 'train'> &
   StrategyOptions &
@@ -34,7 +34,13 @@ const boundBy =
     return learned === undefined ? limits.blobBytesMax : Math.min(limits.modelBlobBytesMax, bytesOf(learned));
   };
 
-const numbersOfUpdate = (learned: Learned): number => vectorsOfUpdate(learned) * parameterCount(learned.model);
+/** The replies and states of an algorithm may have any shape, so only the limit on all blobs bounds them. */
+const withFreeValues =
+  (bound: LargestBlob): LargestBlob =>
+  (config) => {
+    const hasAlgorithm = (config['training'] as unknown as Learned | undefined)?.strategy?.algorithm !== undefined;
+    return Math.max(bound(config), hasAlgorithm ? limits.blobBytesMax : 0);
+  };
 
 /** What a strategy in a process sends with a model. An update with its note is shorter. */
 const processBroadcastBytes = ({ model, strategy }: Learned): number =>
@@ -63,11 +69,16 @@ const withTranscript =
 
 /** A model, or an update of one, which top-k of 100% makes longer. */
 export const largestWeights = boundBy((learned) =>
-  Math.max(4 * numbersOfUpdate(learned), updateBytesOf(learned), processBroadcastBytes(learned)),
+  Math.max(
+    4 * parameterCount(learned.model),
+    4 * lengthOf(learned),
+    updateBytesOf(learned),
+    processBroadcastBytes(learned),
+  ),
 );
 
 /** A model or an update. A checkpoint of a secure sum also names its transcript. */
-export const largestModel = withTranscript(largestWeights);
+export const largestModel = withFreeValues(withTranscript(largestWeights));
 
 /** A request or answer of a secure sum. */
 export const largestOfSecureSum = boundBy((learned) =>
@@ -75,13 +86,15 @@ export const largestOfSecureSum = boundBy((learned) =>
 );
 
 /** What a strategy and a user's rule keep beside the model, or the part of it that workers get. */
-export const largestState = boundBy(({ model, strategy, aggregate }) => {
-  const strategyBytes =
-    strategy?.process === undefined
-      ? 4 * parameterCount(model) * (strategy?.stateVectors ?? 0)
-      : stateBytesMax(parameterCount(model));
-  return strategyBytes + (aggregate?.name === 'file' ? storedMemoryBytesMax : 0);
-});
+export const largestState = withFreeValues(
+  boundBy(({ model, strategy, aggregate }) => {
+    const strategyBytes =
+      strategy?.process === undefined
+        ? 4 * parameterCount(model) * (strategy?.stateVectors ?? 0)
+        : stateBytesMax(parameterCount(model));
+    return strategyBytes + (aggregate?.name === 'file' ? storedMemoryBytesMax : 0);
+  }),
+);
 
 /** A share of the training set: all of it, where one worker has everything. */
 export const largestShard = boundBy(({ train }) => train?.bytes ?? 0);
@@ -94,12 +107,12 @@ export const largestSumOfWeights = boundBy((learned) =>
 );
 
 /** A sum of updates, or the transcript of a secure sum. */
-export const largestSum = withTranscript(largestSumOfWeights);
+export const largestSum = withFreeValues(withTranscript(largestSumOfWeights));
 
 /** What a worker sends in a round. */
 export function updateBytesOf(learned: Learned): number {
   if (learned.secureAggregation !== undefined) return maskedBytesOf(learned);
-  return learned.compressedBytes ?? 4 * numbersOfUpdate(learned);
+  return learned.compressedBytes ?? 4 * lengthOf(learned);
 }
 
 /** What a simulation holds at the end of a round: an update of each worker, and the first, last and next model. */

@@ -18,6 +18,7 @@ import { findUnitOfSites } from '../private-training/artifact.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
 import { defined, type CarriedState } from '../round-commit/carried.ts';
 import { blobsIn, encodeCheckpointFile, type RecordedSplit, type TrainingCheckpoint } from './checkpoint-file.ts';
+import { CountedStates } from './counted-states.ts';
 import type { TrainingConfig } from './options.ts';
 import { listProtections } from './protections.ts';
 import { describeStrategy } from './resume.ts';
@@ -49,11 +50,7 @@ export const isBestRound = ({ round, carried }: ValueMap): boolean =>
 class TrainingCheckpoints implements CheckpointWatch {
   readonly #options: TrainingConfig;
   readonly #named: BlobsByName;
-  readonly #workers = new Map<NodeId, Held>();
-  /** States of workers from a round that is not closed yet. */
-  readonly #ahead = new Map<NodeId, Held>();
-  /** The last round in which an aggregator took each worker's update. */
-  readonly #taken = new Map<NodeId, number>();
+  readonly #workers: CountedStates<Held>;
   /** How many rounds each worker has paid for. */
   readonly #paidRounds = new Map<NodeId, number>();
   #split: RecordedSplit | undefined;
@@ -64,6 +61,7 @@ class TrainingCheckpoints implements CheckpointWatch {
   constructor(section: ValueMap, named: BlobsByName) {
     this.#options = section as unknown as TrainingConfig;
     this.#named = named;
+    this.#workers = new CountedStates(section, (round, kept) => this.#hold(round, kept));
     const { resumed, start } = this.#options;
     if (resumed === undefined || start === null) return;
     const { round, carried, modelBefore } = resumed;
@@ -71,9 +69,6 @@ class TrainingCheckpoints implements CheckpointWatch {
     const best = isBestRound(resumed) ? start : this.#options.modelProvenance?.bestModel;
     if (best !== undefined) this.#best = this.#holdRound(round, {}, best.blob);
     if (modelBefore !== null) this.#before = this.#holdRound(round - 1, {}, modelBefore.blob);
-    for (const [worker, kept] of Object.entries(section['resumedWorkers'] ?? {})) {
-      this.#workers.set(worker, this.#hold(round, kept));
-    }
   }
 
   #hold(round: number, value: Value | undefined, ...more: readonly string[]): Held {
@@ -94,20 +89,6 @@ class TrainingCheckpoints implements CheckpointWatch {
     return { round: 0, value: {}, weights, blobs: [[weights, bytes]] };
   }
 
-  /**
-   * Keeps a worker's state of a closed round. If its update missed that round, the worker returns to its residual
-   * before.
-   */
-  #settle(worker: NodeId, held: Held): void {
-    const { residual, ...rest } = held.value;
-    if (residual === undefined || this.#taken.get(worker) === held.round) return void this.#workers.set(worker, held);
-    const earlier = this.#workers.get(worker);
-    const value = { ...rest, ...(earlier?.value['residual'] !== undefined && { residual: earlier.value['residual'] }) };
-    const names = new Set(blobsIn(value).map(({ blob }) => blob));
-    const blobs = [...new Map([...held.blobs, ...(earlier?.blobs ?? [])])].filter(([name]) => names.has(name));
-    this.#workers.set(worker, { round: held.round, value, blobs });
-  }
-
   /** Sites evaluate a model after its round, so only then is it known to be the best. */
   #noteEvaluation(observation: Observation): void {
     if (!isKind(observation, 'evaluation-committed') || !observation.honest) return;
@@ -122,20 +103,13 @@ class TrainingCheckpoints implements CheckpointWatch {
     const { kind, node, data, honest } = observation;
     this.#noteEvaluation(observation);
     if (kind === 'budget-charged' && honest) this.#paidRounds.set(node, (this.#paidRounds.get(node) ?? 0) + 1);
-    if (kind === 'update-counted') this.#taken.set(String(data['worker']), Number(data['round']));
-    if (kind !== 'worker-state-kept' && kind !== 'round-closed') return false;
+    this.#workers.observe(observation);
     const { round, weights } = data;
-    if (typeof round !== 'number') return false;
-    const isAhead = round > (this.#closed?.round ?? 0);
-    if (kind === 'worker-state-kept' && isAhead) this.#ahead.set(node, this.#hold(round, data['kept']));
-    if (kind === 'worker-state-kept' && !isAhead) this.#settle(node, this.#hold(round, data['kept']));
-    if (kind !== 'round-closed' || !honest || !isAhead || typeof weights !== 'string') return false;
+    if (kind !== 'round-closed' || !honest || typeof round !== 'number' || typeof weights !== 'string') return false;
+    if (round <= (this.#closed?.round ?? 0)) return false;
     this.#before = this.#closed?.round === round - 1 ? this.#closed : undefined;
     this.#closed = this.#holdRound(round, data['carried'], weights);
     if (isBestRound(data)) this.#best = this.#holdRound(round, {}, weights);
-    for (const [worker, held] of this.#ahead) {
-      if (held.round <= round && this.#ahead.delete(worker)) this.#settle(worker, held);
-    }
     const { saveEvery } = this.#options;
     return saveEvery !== undefined && round % saveEvery === 0;
   }
@@ -154,7 +128,8 @@ class TrainingCheckpoints implements CheckpointWatch {
     const { round, weights, value: carried } = this.#closed;
     const { aggregate, resumed } = this.#options;
     if (round === 1 && resumed === undefined && aggregate.name !== 'mean') this.#before ??= this.#beginning();
-    const states = [this.#best, this.#before, this.#closed, ...this.#workers.values()];
+    const workerStates = this.#workers.listStates();
+    const states = [this.#best, this.#before, this.#closed, ...workerStates.map(([, state]) => state)];
     const held = new Map(states.flatMap((state) => state?.blobs ?? []));
     // The blobs of a live run come from the disks of its nodes, after all observations.
     const named: BlobsByName = (name) => held.get(name) ?? this.#named(name);
@@ -164,7 +139,7 @@ class TrainingCheckpoints implements CheckpointWatch {
     const modelBefore =
       before === undefined || named(before) === undefined ? null : { blob: before, bytes: model.length };
     const workers = Object.fromEntries(
-      Array.from(this.#workers, ([worker, { value }]) => [worker, withoutLostResidual(value, named)]),
+      workerStates.map(([worker, { value }]) => [worker, withoutLostResidual(value, named)]),
     );
     const modelFile = federatedModelFile(this.#options, model);
     const checkpoint = { round, weights, modelBefore, carried, workers, strategy: describeStrategy(this.#options) };

@@ -5,18 +5,6 @@
  * as an uninterrupted training. A training without error feedback ignores the residuals. So does a training with
  * `privacy`, because they may have no noise. The checkpoint of a live run leaves out a residual that is no longer on
  * its worker's disk.
- *
- * An update *misses its round* if its receipt says that it was late, or if the next round opens without a receipt. It
- * is then lost, as a plain update would be. The worker returns to the residual that it had before, and observes
- * `residual-restored`. A receipt does not prove that an update was merged, so the worker can err in both ways. Each
- * error concerns one round's residual.
- *
- * - The update was lost, yet the worker has a receipt: the round was already being merged, the aggregator failed, or it
- *   then refused the values. The earlier residual is never sent.
- * - The update was lost, yet the worker restarted after its save, and came back in a later round. The earlier residual
- *   is never sent.
- * - The update was merged, yet its receipt was lost, and no repetition reached the round in time. The earlier residual
- *   is sent twice.
  */
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { limits } from '../../../kernel/limits.ts';

@@ -26,7 +26,8 @@ const formatOf = ({ at }: SectionSettings): string | null | undefined =>
 const strategyOf = ({ at }: SectionSettings): string => String(at('strategy.name') ?? at('strategy') ?? 'fedavg');
 
 /** A user's trainer or strategy may read any option that it is given. */
-const hasOwnCode = ({ at }: SectionSettings): boolean => (at('trainer') ?? at('strategies')) !== undefined;
+const hasOwnCode = (settings: SectionSettings): boolean =>
+  (settings.at('trainer') ?? settings.at('strategies')) !== undefined || isModulePath(strategyOf(settings));
 
 /** Rules for how data are read. */
 export const idleReadingKeys: readonly IdleKeys[] = [
@@ -203,7 +204,9 @@ export const idleTrainingKeys: readonly IdleKeys[] = [
   idleIf(
     ['averagePersonal'],
     (settings) =>
-      (settings.at('personal.0') ?? settings.at('strategies')) === undefined && strategyOf(settings) !== 'fedbn',
+      (settings.at('personal.0') ?? settings.at('strategies')) === undefined &&
+      strategyOf(settings) !== 'fedbn' &&
+      !isModulePath(strategyOf(settings)),
     'no layer is personal',
     'name layers under personal',
   ),

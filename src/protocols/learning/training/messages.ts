@@ -14,6 +14,7 @@ import {
   type MessageIn,
   type Writable,
 } from '../../../authoring/protocols/define.ts';
+import { PersonalScore } from '../../../ml/training/personal-scores.ts';
 import { DeviceReportSchema } from '../../device-policy/rules.ts';
 import { spendingFields } from '../private-training/spending.ts';
 import { largestModel, largestShard } from './blob-sizes.ts';
@@ -151,6 +152,7 @@ const heartbeatRequested = defineMessage('HeartbeatRequested', { round: CountSch
 /**
  * Aggregator to its workers: train on this model. `witness` is another aggregator, which is to receive the update's
  * digest. `broadcast` is what the strategy gives workers beside the model, such as SCAFFOLD's control variate.
+ * `counted` and `addressed` are for this worker alone (round-commit/attendance.ts).
  */
 export type RoundOpened = Writable<typeof roundOpened.Type>;
 const roundOpened = defineMessage(
@@ -160,6 +162,8 @@ const roundOpened = defineMessage(
     weights: BlobRefSchema,
     witness: Schema.NullOr(NodeIdSchema),
     broadcast: Schema.optionalKey(BlobRefSchema),
+    counted: Schema.optionalKey(CountSchema),
+    addressed: Schema.optionalKey(BlobRefSchema),
   },
   ['round'],
   { largestBlob: largestModel },
@@ -174,6 +178,7 @@ const updateSubmitted = defineMessage(
     update: BlobRefSchema,
     samples: CountSchema,
     metrics: Schema.optionalKey(UpdateMetricsSchema),
+    personal: Schema.optionalKey(PersonalScore),
     ...spendingFields,
   },
   ['round'],
@@ -191,16 +196,9 @@ const updateClaimed = defineMessage(
   },
 );
 
-/**
- * Aggregator to worker: this round needs nothing more from you. With error feedback, `late` says that the round closed
- * without the update.
- */
+/** Aggregator to worker: this round needs nothing more from you. That does not say that the round counts the update. */
 export type UpdateReceived = Writable<typeof updateReceived.Type>;
-const updateReceived = defineMessage(
-  'UpdateReceived',
-  { round: CountSchema, late: Schema.optionalKey(Schema.Literal(true)) },
-  ['round'],
-);
+const updateReceived = defineMessage('UpdateReceived', { round: CountSchema }, ['round']);
 
 /** Worker to aggregator: announces a graceful departure. A site that cannot take part gives the `reason`. */
 export type WorkerLeft = Writable<typeof workerLeft.Type>;

@@ -27,6 +27,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
+import { describeData, type DataDescription } from '../../../ml/training/trainer-calls.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
 import { compressionOptionFields, sparsityAdvice } from '../compression-options.ts';
 import { comparisonOptionFields, withDefaultComparison } from '../learner/comparison.ts';
@@ -57,6 +58,7 @@ import {
   withDefaultRule,
   withRuleDefaults,
 } from './aggregation.ts';
+import { refuseUnfitForAlgorithm } from './algorithm-options.ts';
 import { simulatedBlobBytes } from './blob-sizes.ts';
 import { prepareCompression, type CompressionOptions } from './compression.ts';
 import { notesOnData, withDefaultPartition } from './data.ts';
@@ -95,6 +97,7 @@ import { notesOnResume, resumeFiles, resumeOptionFields, withResumed } from './r
 import { findEarlierAccount } from './resumed-account.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { prepareRowClaims, type RowClaimOptions } from './row-claims.ts';
+import { listRowsOfAlgorithm } from './row-list.ts';
 import { countQuorum } from './rules.ts';
 import { withSiteNames } from './site-feature.ts';
 import {
@@ -110,13 +113,13 @@ import { hasSites, siteOptionFields, withPrediction } from './site-shape.ts';
 import { policyFiles, refuseOptionsUnfitForSites, siteHooks } from './sites.ts';
 import { asStatistics, refuseUnfitStatistics, statisticsOptionFields, withStatistics } from './statistics.ts';
 import {
+  isOfTrainer,
   keepsWorkerState,
   prepareStrategy,
   strategyAdvice,
   StrategyFiles,
   strategyModules,
   strategyOptionFields,
-  vectorsOfUpdate,
   type StrategyOptions,
 } from './strategy.ts';
 import { contradictedKey } from './summary-check.ts';
@@ -129,7 +132,7 @@ import {
   type TimeoutOptions,
 } from './timeouts.ts';
 import { simulatedTrainerKeys, trainerProgram, trainerOptionFields } from './trainer.ts';
-import { prepareWeighing, weighingAdvice, withShareOfRound } from './weighing.ts';
+import { equalWeighing, prepareWeighing, weighingAdvice, withDefaultRepair, withShareOfRound } from './weighing.ts';
 import { prepareWithoutData, whyAllHoldData, type WithoutDataOptions } from './without-data.ts';
 
 const about = (text: string) => ({ description: text });
@@ -193,7 +196,12 @@ export type TrainingConfig = Omit<
   PrivateOptions &
   WithoutDataOptions &
   RowClaimOptions &
-  CompressionOptions & { readonly aggregate: AggregationRule; readonly byzantine: number };
+  CompressionOptions & {
+    readonly aggregate: AggregationRule;
+    readonly byzantine: number;
+    /** Set if anything at a worker depends on which rounds have counted it (round-commit/attendance.ts). */
+    readonly isTransactional?: true;
+  };
 
 /** Whether workers send `metrics` with their updates. */
 export const selectionNeedsMetrics = ({ selection }: TrainingConfig): boolean => selection?.by === 'oort';
@@ -258,29 +266,29 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
   };
   const workers = input.counts['worker'] ?? 0;
   let rows = 0;
+  let data: DataDescription | undefined;
   const modelAndData = prepareLearning(withPrediction(beforeData), { ...input, write }, (train) => {
     refuseTooManySteps(beforeData, train);
     rows = train.labels.length;
+    data = describeData(train);
   });
   const section: ValueMap = { ...decoded, ...chooseWork(decoded, rows / workers) };
   const raw = section as unknown as RawOptions;
   // The steps below read the rule as the scenario names it. The prepared rule replaces it in the result.
   const learning = { aggregate: ruleOf(raw), ...withStatistics(raw, modelAndData, input) };
   const read = ({ blob }: BlobRef): Uint8Array => writtenBlobs.get(blob)!;
-  const weighing = prepareWeighing(raw, learning, input);
-  const strategy = withShareOfRound(
-    prepareStrategy(raw, { ...learning, ...weighing }, input, () => rows),
-    raw,
-    weighing,
-    workers,
-  );
+  const usualWeighing = prepareWeighing(raw, learning, input);
+  const chosen = prepareStrategy(raw, { ...learning, ...usualWeighing, seed: raw.seed, data }, input, () => rows);
+  refuseUnfitForAlgorithm(raw, chosen.strategy, learning, input);
+  const weighing = chosen.strategy?.algorithm?.weighs === 'equally' ? equalWeighing : usualWeighing;
+  const strategy = withShareOfRound(chosen, raw, weighing, workers);
   const compressionOptions = prepareCompression(raw, { model: learning.model, ...strategy });
   const privacyOptions =
     isPrivate({ training: section }) &&
     preparePrivate(raw, {
       ...learning,
       workers,
-      vectors: vectorsOfUpdate(strategy),
+      strategy: strategy.strategy,
       keepsState: keepsWorkerState(strategy),
       earlier: findEarlierAccount(raw, input.files, learning.modelProvenance),
       rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : rows / workers,
@@ -305,17 +313,28 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
     byzantine: countTolerated(raw, aggregate),
     ...weighing,
     ...strategy,
+    ...listRowsOfAlgorithm(raw, { ...learning, ...strategy }, input, read),
     ...prepareParticipation(raw, input),
     ...prepareWithoutData(input),
     ...(isWeightedByAssignedRows && prepareRowClaims({ rule: aggregate, ...unitField(learning) }, rows, input)),
     ...privacyOptions,
     ...dealTables(raw, input, 'worker'),
     ...compressionOptions,
+    ...(needsAttendance(raw, compressionOptions, strategy) && { isTransactional: true }),
     ...(trainsAtSites(raw) && {
       learners: { role: 'worker', count: indices?.length ?? workers, ...(indices && { indices }) },
     }),
   };
   return withResumed(withStretchedTimeouts(prepared, input.counts), input, (name) => writtenBlobs.get(name));
+}
+
+function needsAttendance(
+  { workerMomentum }: RawOptions,
+  { compression }: CompressionOptions,
+  chosen: StrategyOptions,
+): boolean {
+  const isAddressed = Boolean(chosen.strategy?.algorithm?.addressed.length);
+  return keepsWorkerState(chosen) || isAddressed || Boolean(workerMomentum) || compression?.errorFeedback === true;
 }
 
 /** How many updates the rule gets in a round. With secure aggregation, it gets one mean for each group of workers. */
@@ -337,6 +356,7 @@ const defaultingSteps: readonly ((section: ValueMap, input: DefaultsInput) => Va
   withDefaultComparison,
   (section, input) => withSiteNames(section, input, federatedRounds.role),
   withDefaultResting,
+  withDefaultRepair,
   withDefaultPartition,
   withDefaultFigures,
   withDefaultScore,
@@ -355,6 +375,7 @@ export const trainingSection: SectionDefinition = {
   withDefaults: (written, input) =>
     defaultingSteps.reduce((section, addDefaults) => addDefaults(section, input), written),
   migration: roundsMigration,
+  impliedNodes: { beside: 'worker', roles: ['bootstrap', 'aggregator', 'client'] },
   dealsData: { role: 'worker', whyAllHoldData },
   ...siteHooks(federatedRounds, sharedFiles),
   optionalFiles: (section) => [...resumeFiles(section), ...policyFiles(section as unknown as RawOptions)],
@@ -368,8 +389,8 @@ export const trainingSection: SectionDefinition = {
     };
     if (hasSites(section as unknown as RawOptions)) {
       const blobsUnder = ['model', 'start', 'resumed', 'resumedWorkers', 'modelProvenance', 'selection'];
-      const runsFlowerStrategy = role === 'aggregator' && flowerStrategyName(section) !== undefined;
-      return { callsProgram: role === 'worker' || runsFlowerStrategy, blobsUnder, isBinding: true, ...check };
+      const runsStrategy = role === 'aggregator' && (flowerStrategyName(section) !== undefined || isOfTrainer(section));
+      return { callsProgram: role === 'worker' || runsStrategy, blobsUnder, isBinding: true, ...check };
     }
     const needsNoDataFiles = role === 'client' || (role === 'worker' && section['resume'] === undefined);
     return needsNoDataFiles ? { callsProgram: role === 'worker', blobsUnder: ['model'], ...check } : undefined;

@@ -1,10 +1,9 @@
 /** The training protocol: aggregators, their workers, and the clients that want a model. */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import type { DeliveryDefinition } from '../../../authoring/protocols/results/delivery.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
-import { commonRecords, learnerMeasures } from '../learner/observations.ts';
+import { commonRecords, learnerMeasures, personalMeasures } from '../learner/observations.ts';
 import { trainingArtifact } from '../private-training/artifact.ts';
-import { federatedModelFile } from '../private-training/terms.ts';
+import { makeDeliveredFile } from '../result/delivered-file.ts';
 import { makeResult, readReceived } from '../result/training-result.ts';
 import { defineResult } from '../result/watch.ts';
 import { isBestRound, trainingCheckpoints } from './checkpoints.ts';
@@ -71,6 +70,8 @@ export const trainingProtocol = defineProtocol({
     ...siteRecords,
     'client-trained': 'with clientMetrics: samples, loss and accuracy of a worker on its own data in a round',
     'worker-state-kept': 'what a worker keeps for its next round, such as personal layers',
+    'worker-state-undone': 'no round has counted the reply of a worker, which returns to the state that it had before',
+    'worker-state-lost': 'a round has counted a reply whose state the worker no longer has',
     'update-compressed': 'a worker compressed its update of a round: the method, its bytes, and those of float32',
     'residual-restored': 'an update missed its round, and its worker returned to the residual that it had before',
     'update-sent': 'a worker sent its update of a round for the first time',
@@ -93,6 +94,7 @@ export const trainingProtocol = defineProtocol({
   ],
   measures: [
     ...learnerMeasures,
+    ...personalMeasures.map((measure) => ({ ...measure, kind: 'round-closed', roundField: 'round' })),
     {
       name: 'attendance',
       about: 'Updates in a closed round.',
@@ -115,7 +117,7 @@ export const trainingProtocol = defineProtocol({
       words: describeTrainingStop,
       isRequested: ({ askedBy }) => askedBy !== undefined,
     },
-    modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingConfig, weights),
+    modelFile: (section, weights) => makeDeliveredFile(section, weights),
     isBest: isBestRound,
     evaluatedKind: 'evaluation-committed',
     delivery: siteDelivery,

@@ -62,6 +62,12 @@ export function notesOnResume({ resume }: RawOptions, { files }: Pick<PrepareInp
  */
 export function describeStrategy({ strategy }: TrainingConfig): string {
   const { name, stateVectors, personal } = strategy ?? { name: 'fedavg', stateVectors: 0, personal: [] };
+  if (strategy?.algorithm !== undefined) {
+    const { serverState, broadcast, addressed, workerState } = strategy.algorithm;
+    const list = (names: readonly string[]): string => [...new Set(names)].sort().join(', ') || 'none';
+    const states = `server state: ${list([...serverState, ...broadcast, ...addressed])}; worker state: ${list([...workerState, ...personal])}`;
+    return `${name} (${states})`;
+  }
   return `${name} (server vectors: ${stateVectors}; personal tensors: ${personal.join(', ') || 'none'})`;
 }
 

@@ -13,7 +13,6 @@ import {
 } from '../../../kernel/properties.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import type { Table, TableCell } from '../../../kernel/text/table.ts';
-import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { Comparison } from '../learner/comparison-task.ts';
 import { spendingOf } from '../private-training/spending.ts';
 import { defined } from '../round-commit/carried.ts';
@@ -52,7 +51,6 @@ export type SiteEvaluated = {
 export const { isKind } = observing<{
   'site-evaluated': SiteEvaluated;
   'site-compared': Comparison;
-  'worker-state-kept': { readonly round: number; readonly kept: Kept };
   'evaluation-committed': { readonly round: number; readonly carried: ValueMap };
 }>();
 

@@ -32,7 +32,8 @@ const withModel = { largestBlob: largestModel, exact: true };
 const urgent = { isUrgent: () => true, exact: true };
 
 export const siteMessages = [
-  defineMessage('ModelAnnounced', siteRequest, key),
+  /** `counted` is as in `RoundOpened`. */
+  defineMessage('ModelAnnounced', { ...siteRequest, counted: Schema.optionalKey(CountSchema) }, key),
   defineMessage('ModelWanted', siteRequest, key),
   defineMessage('EvaluationRequested', { round: CountSchema, weights: BlobRefSchema }, ['round'], withModel),
   defineMessage('ModelDelivered', { result: FinishedModelSchema }, [], withModel),

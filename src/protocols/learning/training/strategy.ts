@@ -7,6 +7,8 @@
 import * as Schema from 'effect/Schema';
 import { numberBetween, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { Share } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { TaskRefused } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -15,12 +17,16 @@ import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { parameterCount, tensorsOf, viewsOf, type ListedTensor, type Model } from '../../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { readsRound, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { countOtherNumbers, hasFunction, hasSharedPredictor } from '../../../ml/strategies/algorithm.ts';
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
 import { definitionIn, guarded } from '../../../ml/strategies/checks.ts';
 import type { StrategyDefinition } from '../../../ml/strategies/definition.ts';
 import { factorOf, faultOfSchedule, Schedule } from '../../../ml/strategies/schedules.ts';
-import { definitionOf, strategyTensorsOf, type Strategy } from '../../../ml/strategies/strategy.ts';
+import { definitionOf, stepsInTrainer, strategyTensorsOf, type Strategy } from '../../../ml/strategies/strategy.ts';
+import { hasTwoFunctions } from '../../../ml/strategies/two-functions.ts';
 import { optimizerNames } from '../../../ml/training/optimizer.ts';
+import type { DataDescription } from '../../../ml/training/trainer-calls.ts';
+import { findStrategyOfTrainer, trainerStrategyName, withAlgorithm } from './algorithm-options.ts';
 import { flowerStrategy, isFlower } from './flower.ts';
 import type { LearningOptions } from './learning.ts';
 import { unitField, type SiteOptions } from './site-options.ts';
@@ -41,7 +47,7 @@ export const StrategyFiles = Schema.Record(Schema.String, ModulePath).annotate({
 export const strategyOptionFields = {
   strategy: optional(
     Schema.Union([Schema.String, Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String]))]),
-    `${[...builtInStrategies.keys()].join(', ')}, flower:NAME or a name under strategies; with options as in { name: fedprox, mu: 0.1 }.`,
+    `${[...builtInStrategies.keys()].join(', ')}, flower:NAME, a TypeScript file, trainer or a name under strategies; with options as in { name: fedprox, mu: 0.1 }.`,
   ),
   strategies: optional(StrategyFiles, 'Strategies of your own: a TypeScript file under each name.'),
   serverRate: optional(Rate, 'Learning rate of the server; each strategy has its default.'),
@@ -61,7 +67,10 @@ export const strategyOptionFields = {
     Schema.Boolean,
     'Whether each worker reports loss and accuracy of the shared model and of its own.',
   ),
-  clientTest: optional(Share, 'Share of its data that each worker holds out of training, for clientMetrics.'),
+  clientTest: optional(
+    Share,
+    'Share of its data that each worker holds out of training, for clientMetrics and personal models.',
+  ),
 } as const;
 
 export type RawStrategyOptions = Schema.Struct.Type<typeof strategyOptionFields>;
@@ -72,14 +81,23 @@ export interface StrategyOptions {
 }
 
 /** Paths of the user's files that a section names. */
-export function strategyModules({ strategies = {} }: Pick<RawStrategyOptions, 'strategies'>): readonly string[] {
-  return Object.values(strategies);
+export function strategyModules(raw: Pick<RawStrategyOptions, 'strategy' | 'strategies'>): readonly string[] {
+  const name = String(strategyChoiceOf(raw)['name']);
+  return [...Object.values(raw.strategies ?? {}), ...(isModulePath(name) ? [name] : [])];
 }
+
+/** Whether the strategy is the one that the trainer defines. */
+export const isOfTrainer = (raw: RawStrategyOptions): boolean =>
+  strategyChoiceOf(raw)['name'] === trainerStrategyName && !Object.hasOwn(raw.strategies ?? {}, trainerStrategyName);
 
 /** Chooses and checks the strategy. Throws `SectionRefused`. */
 export function prepareStrategy(
   raw: RawStrategyOptions,
-  learning: LearningOptions & { readonly aggregate: AggregationRule },
+  learning: LearningOptions & {
+    readonly aggregate: AggregationRule;
+    readonly seed: number;
+    readonly data?: DataDescription | undefined;
+  },
   input: PrepareInput,
   samplesIn: (data: BlobRef) => number,
 ): StrategyOptions & { readonly serverRate?: number } {
@@ -94,6 +112,11 @@ export function prepareStrategy(
   if (raw.clientTest && model.name === 'bowl') {
     throw new SectionRefused('the quadratic model has no data to hold out', ['clientTest']);
   }
+  if (raw.strategy === undefined && findStrategyOfTrainer(input) !== undefined) {
+    throw new SectionRefused('this trainer defines a strategy: write strategy: trainer, or name another one', [
+      'trainer',
+    ]);
+  }
   const strategySettings = [raw.strategy, raw.serverRate, raw.serverRateSchedule, raw.personal];
   if (strategySettings.every((value) => value === undefined)) return {};
   const { name, ...given } = strategyChoiceOf(raw);
@@ -105,7 +128,8 @@ export function prepareStrategy(
   if (definition.optimizer !== undefined && definition.optimizer !== (raw.optimizer ?? 'sgd')) {
     throw new SectionRefused(`strategy ${name} works only with optimizer: ${definition.optimizer}`, ['optimizer']);
   }
-  const strategy: Strategy = {
+  const workers = input.counts['worker'] ?? 1;
+  const plain: Strategy = {
     name,
     ...source,
     options: optionsOf(name, definition, given),
@@ -113,15 +137,23 @@ export function prepareStrategy(
     stateVectors: (definition.serverState?.length ?? 0) + (learning.aggregate.name === 'mean' ? 0 : 1),
     personal: personalOf(name, definition, raw.personal ?? [], model),
     averagePersonal: raw.averagePersonal ?? false,
-    samples:
-      train === null || 'samplesEach' in learning ? samplesEach * (input.counts['worker'] ?? 1) : samplesIn(train),
+    samples: train === null || 'samplesEach' in learning ? samplesEach * workers : samplesIn(train),
   };
-  const vectors = Math.max(strategy.updateVectors, strategy.stateVectors, definition.workerState?.length ?? 0);
-  if (vectors * parameterCount(model) > limits.weightsMax) {
-    const needs = `strategy ${name} needs ${vectors} × ${parameterCount(model)} numbers in one blob`;
-    throw new SectionRefused(`${needs}, which holds ${limits.weightsMax}: take a smaller model`, ['strategy']);
-  }
+  const around = { model, workers, seed: learning.seed, data: learning.data ?? null };
+  const strategy = hasTwoFunctions(definition)
+    ? inFileOf(name, () => withAlgorithm(plain, definition as never, around))
+    : plain;
+  refuseTooLarge(strategy, model, strategy.algorithm ? 0 : (definition.workerState?.length ?? 0));
   return { strategy, serverRate: raw.serverRate ?? definition.serverRate ?? 1 };
+}
+
+function refuseTooLarge(strategy: Strategy, model: Model, workerVectors: number): void {
+  const vectors = Math.max(strategy.updateVectors, strategy.stateVectors, workerVectors);
+  const others = countOtherNumbers(strategy, model);
+  if (vectors * parameterCount(model) + others <= limits.weightsMax) return;
+  const numbers = `${vectors} × ${parameterCount(model)}${others > 0 ? ` + ${others}` : ''}`;
+  const needs = `strategy ${strategy.name} needs ${numbers} numbers in one blob`;
+  throw new SectionRefused(`${needs}, which holds ${limits.weightsMax}: take a smaller model`, ['strategy']);
 }
 
 /** The key `strategy` as an object with a `name`, also where the scenario has only a name or nothing. */
@@ -142,7 +174,8 @@ function inFileOf<Result>(name: string, read: () => Result): Result {
   try {
     return read();
   } catch (error) {
-    throw error instanceof TaskRefused ? new SectionRefused(error.message, ['strategies', name]) : error;
+    const path = isModulePath(name) || name === trainerStrategyName ? ['strategy'] : ['strategies', name];
+    throw error instanceof TaskRefused ? new SectionRefused(error.message, path) : error;
   }
 }
 
@@ -153,14 +186,20 @@ function findStrategy(
   input: PrepareInput,
 ): { definition: StrategyDefinition; module?: string } {
   const { strategies = {} } = raw;
-  if (Object.hasOwn(strategies, name)) {
-    const { id, exports } = input.module(strategies[name]!);
+  if (Object.hasOwn(strategies, name) || isModulePath(name)) {
+    const { id, exports } = input.module(Object.hasOwn(strategies, name) ? strategies[name]! : name);
     return { definition: inFileOf(name, () => definitionIn(name, exports)), module: id };
+  }
+  if (name === trainerStrategyName) {
+    const declared = findStrategyOfTrainer(input);
+    if (declared !== undefined) return { definition: inFileOf(name, () => definitionIn(name, { default: declared })) };
+    const remedy = 'write training.trainer, and give its serve or serve_torch the argument strategy=Strategy(…)';
+    throw new SectionRefused(`no trainer defines a strategy: ${remedy}`, ['strategy']);
   }
   const definition = builtInStrategies.get(name);
   if (definition !== undefined) return { definition };
   const known = [...Object.keys(strategies), ...builtInStrategies.keys()];
-  const remedy = isModulePath(name) ? `write strategies: { mine: ${name} } and strategy: mine` : choices(name, known);
+  const remedy = name.endsWith('.py') ? `write trainer: python3 ${name} and strategy: trainer` : choices(name, known);
   throw new SectionRefused(`there is no strategy "${name}": ${remedy}`, ['strategy']);
 }
 
@@ -236,7 +275,8 @@ export function strategyAdvice(raw: RawStrategyOptions & { readonly dataset?: st
   if (own !== undefined && raw.strategy === undefined) {
     advice.push(`Strategy ${own} is not used: write training.strategy: ${own}.`);
   }
-  if (raw.clientTest && raw.clientMetrics !== true) {
+  const mayScorePersonally = isOfTrainer(raw) || strategyModules(raw).length > 0;
+  if (raw.clientTest && raw.clientMetrics !== true && !mayScorePersonally) {
     advice.push('training.clientTest holds out data that only clientMetrics uses.');
   }
   const isPersonal = strategyChoiceOf(raw)['name'] === 'fedbn' || (raw.personal?.length ?? 0) > 0;
@@ -253,14 +293,21 @@ export function strategyAdvice(raw: RawStrategyOptions & { readonly dataset?: st
   return advice;
 }
 
-/** How many vectors of the model's length an update has. */
-export function vectorsOfUpdate({ strategy }: StrategyOptions): number {
-  return strategy?.updateVectors ?? 1;
+/** Whether a worker's training builds on what it kept from its earlier ones. */
+export function keepsWorkerState({ strategy }: StrategyOptions): boolean {
+  if (strategy === undefined) return false;
+  const { workerState = [] } = strategy.algorithm ?? definitionOf(strategy);
+  return strategy.personal.length + workerState.length > 0;
 }
 
-/** Whether a worker's training builds on what it kept from its earlier ones. */
-export const keepsWorkerState = ({ strategy }: StrategyOptions): boolean =>
-  strategy !== undefined && strategy.personal.length + (definitionOf(strategy).workerState?.length ?? 0) > 0;
+/** Whether the server's step runs code of the user's, on whose result the members of a committee may disagree. */
+export const mergesByOwnCode = ({ strategy, aggregate }: Pick<ServerOptions, 'strategy' | 'aggregate'>): boolean =>
+  aggregate.name === 'file' || strategy?.module !== undefined || stepsInTrainer(strategy);
+
+/** The input field of an evaluation in which the strategy's `predict` takes the place of the shared model. */
+export function predictorFields({ strategy }: StrategyOptions, broadcast: BlobRef | undefined): ValueMap {
+  return hasSharedPredictor(strategy) ? { predictor: { strategy: strategy!, broadcast: broadcast ?? null } } : {};
+}
 
 /** The strategy's input fields for tasks that sum or inspect updates. */
 export function updateFields(options: StrategyOptions & SiteOptions): StrategyOptions {
@@ -279,14 +326,20 @@ type MergeFields = StrategyOptions & {
   readonly round?: number;
   readonly serverRate?: number;
   readonly state?: BlobRef | null;
+  readonly count?: number;
+  readonly member?: NodeId;
 };
 
-/** The strategy's input fields for tasks that compute a round's model; `state` is that of the previous round. */
-export function mergeFields(options: ServerOptions, round: number, state: BlobRef | null): MergeFields {
+/** A round at one member of the committee. `state` is that of the previous round, and `count` the number of updates. */
+type MergedRound = Required<Pick<MergeFields, 'round' | 'state'>> & Pick<MergeFields, 'count' | 'member'>;
+
+/** The strategy's input fields for tasks that compute a round's model. */
+export function mergeFields(options: ServerOptions, { round, state, ...ofCombine }: MergedRound): MergeFields {
   const { strategy, serverRate = 1, serverRateSchedule, rounds } = options;
   const unit = unitField(options);
   // Without a strategy, the state is the memory of a user's rule.
   if (strategy === undefined && state !== null && options.aggregate.name === 'file') return { round, state, ...unit };
   if (strategy === undefined) return readsRound(options.aggregate) ? { round, ...unit } : unit;
-  return { strategy, round, state, ...unit, serverRate: serverRate * factorOf(serverRateSchedule, round, rounds) };
+  const rate = serverRate * factorOf(serverRateSchedule, round, rounds);
+  return { strategy, round, state, ...unit, serverRate: rate, ...(hasFunction(strategy, 'combine') && ofCombine) };
 }

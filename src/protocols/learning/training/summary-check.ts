@@ -19,7 +19,7 @@ import { flowerStrategy, flowerStrategyName, type RawFlowerOptions } from './flo
 import type { TrainingConfig } from './options.ts';
 import { hasAllFigures, noisesMetrics, sharesMetrics } from './site-metrics.ts';
 import type { RawStatisticsOptions } from './statistics.ts';
-import { keepsWorkerState, vectorsOfUpdate } from './strategy.ts';
+import { isOfTrainer, keepsWorkerState } from './strategy.ts';
 
 type RawOptions = Pick<TrainingConfig, 'workerMomentum'> &
   Parameters<typeof preparePrivate>[0] &
@@ -42,7 +42,7 @@ function expectedProtection(raw: RawOptions, prepared: TrainingConfig, workers: 
     aggregate: { name: 'mean' },
     workers,
     rowsPerWorker: 0,
-    vectors: vectorsOfUpdate(prepared),
+    strategy: prepared.strategy,
     keepsState: keepsWorkerState(prepared),
   });
 }
@@ -52,7 +52,9 @@ const readPlan = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct(
 /** An aggregator's trainer imports the `server` of Flower's plan. */
 function hasItsStrategy(raw: RawOptions, { strategy, model }: TrainingConfig): boolean {
   const name = flowerStrategyName(raw);
-  if (name === undefined) return strategy?.process === undefined;
+  if (name === undefined) {
+    return strategy?.process === undefined && (strategy?.algorithm?.isInTrainer === true) === isOfTrainer(raw);
+  }
   if (model.name !== 'process' || strategy?.process !== flowerStrategy(name, raw).process) return false;
   const server = Option.getOrUndefined(readPlan(model.plan))?.server ?? '';
   const shortName = server.replace(/^flwr\.server(?:app)?\.strategy:(?=\w+$)/u, '');

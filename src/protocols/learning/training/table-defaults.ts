@@ -11,8 +11,7 @@ import { planTableTraining, type SiteDefaultsInput } from '../learner/site-defau
 /**
  * With `repair: 1`, the server's correction is made anew in each round, from the sites that answered. A missed round
  * therefore moves the model away from that site's rows, and later rounds undo this only as far as their falling rate
- * allows. Published SCAFFOLD bridges an absence better, but keeps the error of a lost update for good. It also needs
- * each round's share of all rows, which aggregators do not know at sites.
+ * allows. Published SCAFFOLD bridges an absence better, but needs each round's share of all rows, which aggregators do not know at sites.
  */
 const scaffold = { name: 'scaffold', repair: 1 } as const;
 

@@ -40,6 +40,7 @@ import { commandOfTrainer, flowerOpening, flowerStrategyName, isFlower, type Raw
 import { resumeFiles } from './resume.ts';
 import { declaresText, formatOf, hasSites, type RawSiteOptions } from './site-shape.ts';
 import { dataForTrainer } from './sites.ts';
+import { isOfTrainer, strategyChoiceOf } from './strategy.ts';
 import { trainerTimeoutOf } from './timeouts.ts';
 
 const commandForm = 'a command in one line, such as "python train.py"';
@@ -169,6 +170,12 @@ export const withNoiseRequest = (
 ): ProgramRequest =>
   privacy?.mechanism === 'dp-sgd' ? { ...request, head: { ...request.head, privacy: dpSgd } } : request;
 
+/** The shapes of a strategy's sums may depend on its options. */
+function withStrategyOptions(request: ProgramRequest, raw: RawTrainerOptions): ProgramRequest {
+  const { name: _, ...options } = strategyChoiceOf(raw);
+  return isOfTrainer(raw) ? { ...request, head: { ...request.head, options } } : request;
+}
+
 function refuseWithoutNoise(reply: ProgramReply, privacy: RawTrainerOptions['privacy']): void {
   if (privacy?.mechanism !== 'dp-sgd' || unconfirmedSetting(reply, dpSgd) === undefined) return;
   const why = 'this trainer draws its own batches and adds no noise';
@@ -219,7 +226,7 @@ export function trainerProgram(raw: RawTrainerOptions, role: string = 'worker'):
       }
       if (isFlower(command)) return flowerRequest(raw, input, prepared);
       const data = hasSites(raw) ? dataForTrainer(raw, input.files, prepared) : loadTrainAndTest(raw, input).train;
-      const request = initializeRequest(data, seed, raw.trainerConfig);
+      const request = withStrategyOptions(initializeRequest(data, seed, raw.trainerConfig), raw);
       return 'statistics' in raw ? request : withNoiseRequest(request, raw);
     },
   };

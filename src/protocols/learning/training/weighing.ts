@@ -3,6 +3,8 @@
  * count the samples. It also tells the strategy the total weight, or the share of workers in a round instead.
  */
 import type { PrepareInput } from '../../../authoring/protocols/define.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { hasFunction } from '../../../ml/strategies/algorithm.ts';
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
 import { prepareEnrolledWeights, totalWeightOf } from '../private-training/enrolled-weights.ts';
 import { hasRealPersons, type PrivateOptions, type RawPrivateOptions } from '../private-training/options.ts';
@@ -13,9 +15,12 @@ import { hasSites, type RawSiteOptions } from './site-shape.ts';
 import { strategyChoiceOf, type StrategyOptions, type RawStrategyOptions } from './strategy.ts';
 
 type RawOptions = RawSiteOptions & RawPrivateOptions & RawStrategyOptions & Parameters<typeof workersPerRound>[0];
-type Weighing = Pick<LearningOptions, 'samplesEach'> & Pick<PrivateOptions, 'enrolledWeights'>;
+type Weighing = Pick<LearningOptions, 'samplesEach' | 'samplesUnit'> & Pick<PrivateOptions, 'enrolledWeights'>;
 
 const isDpFedAvg = ({ privacy }: RawOptions): boolean => privacy?.mechanism === 'dp-fedavg';
+
+/** For a strategy with `weighs: 'equally'`. The unit replaces that of large data sets, which would round a weight of 1. */
+export const equalWeighing: Weighing = { samplesEach: 1, samplesUnit: 1 };
 
 /** Chooses the weights of updates where they are not the workers' numbers of rows. Throws `SectionRefused`. */
 export function prepareWeighing(raw: RawOptions, { train }: LearningOptions, input: WithWay<PrepareInput>): Weighing {
@@ -51,12 +56,29 @@ export function withShareOfRound<Options extends StrategyOptions>(
   if (strategy === undefined || !mayReadShare(raw)) return options;
   const asked = workersPerRound(raw, workers) / workers;
   if (isDpFedAvg(raw)) return { ...options, strategy: { ...strategy, share: raw.privacy?.samplingRate ?? asked } };
+  if (strategy.algorithm?.weighs === 'equally') return options;
+  // Where every round asks all sites, the heaviest round so far stands for all of them (ml/tasks/combine-step.ts).
+  if (hasSites(raw) && hasFunction(strategy, 'combine') && asked === 1) {
+    return { ...options, strategy: { ...strategy, samples: 1 } };
+  }
   if (hasSites(raw)) return { ...options, strategy: { ...strategy, share: asked } };
   if (enrolledWeights === undefined) return options;
   // Under DP-SGD an update's weight counts persons, but a scenario's `consent.rowsAt` may count rows. So the sum of
   // `rowsAt` is not used as the total weight there.
   const samples = raw.privacy === undefined ? totalWeightOf(enrolledWeights) : undefined;
   return { ...options, strategy: { ...strategy, ...(samples === undefined ? { share: asked } : { samples }) } };
+}
+
+/**
+ * Aggregators do not know the rows of a site that is missing, so SCAFFOLD as published would keep an error from each such
+ * round. Where every round asks all sites, full repair needs no share, and changes nothing while none is missing.
+ */
+export function withDefaultRepair(section: ValueMap): ValueMap {
+  const raw = section as unknown as RawOptions;
+  const choice = strategyChoiceOf(raw);
+  const isBuiltInScaffold = choice['name'] === 'scaffold' && raw.strategies?.['scaffold'] === undefined;
+  const asksAllSites = hasSites(raw) && raw.selection === undefined && !isDpFedAvg(raw);
+  return isBuiltInScaffold && asksAllSites ? { ...section, strategy: { repair: 1, ...choice } } : section;
 }
 
 /** Warns if a strategy may need a round's share of all samples, and aggregators can only estimate that share. */

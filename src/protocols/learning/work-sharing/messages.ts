@@ -18,6 +18,7 @@ import {
   type Writable,
 } from '../../../authoring/protocols/define.ts';
 import { SignedFrameSchema } from '../../../authoring/protocols/signed-frames.ts';
+import { PersonalScore } from '../../../ml/training/personal-scores.ts';
 import { spendingFields } from '../private-training/spending.ts';
 import { CountedUpdateSchema } from '../round-commit/messages.ts';
 import { orList, workersPerFrameMax } from '../round-commit/sizes.ts';
@@ -77,6 +78,8 @@ const partOffered = defineMessage(
      */
     utilities: Schema.optionalKey(listOf(numberBetween(0, utilityMax), trialsPerPartMax)),
     tookUs: Schema.optionalKey(listOf(CountSchema, trialsPerPartMax)),
+    /** The pooled score of the personal models of the counted workers. */
+    personal: Schema.optionalKey(PersonalScore),
     ...spendingFields,
   },
   ['term', 'version', 'round', 'attempt'],
@@ -139,6 +142,12 @@ const nodeStranded = defineMessage('NodeStranded', { node: NodeIdSchema }, ['nod
 export type ServingDeclined = Writable<typeof servingDeclined.Type>;
 const servingDeclined = defineMessage('ServingDeclined', {});
 
+/** Member to leader: the user's code has given me another result for this round than you have proposed. */
+export type ResultDisputed = Writable<typeof resultDisputed.Type>;
+const resultDisputed = defineMessage('ResultDisputed', { round: CountSchema, reason: ShortTextSchema }, ['round'], {
+  isYounger: true,
+});
+
 export const workSharingMessages = [
   partOffered,
   partRequested,
@@ -148,5 +157,6 @@ export const workSharingMessages = [
   removalRequested,
   nodeStranded,
   servingDeclined,
+  resultDisputed,
 ];
 export type WorkSharingMessage = Writable<MessageIn<typeof workSharingMessages>>;

@@ -5,6 +5,7 @@ import { CountSchema, NodeIdSchema, type DataByKind } from '../../../authoring/p
 export const workSharingRecordFields = {
   'round-proposed': {
     round: CountSchema,
+    term: CountSchema,
     complete: Schema.Boolean,
     updates: Schema.Array(Schema.Struct({ worker: NodeIdSchema, update: Schema.String })),
     draw: Schema.optionalKey(CountSchema),

@@ -10,7 +10,9 @@ import { childKey, drawWord, purposes, seedKey } from '../../../kernel/draws.ts'
 import { compareNodeIds, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import type { PersonalScore } from '../../../ml/training/personal-scores.ts';
 import type { HeartbeatStatistics } from '../membership/suspicion.ts';
+import type { WorkerStanding } from '../round-commit/attendance.ts';
 import { trainingMessages, toShortText, type UpdateClaimed, type UpdateSubmitted } from '../training/messages.ts';
 import { countQuorum } from '../training/rules.ts';
 import type { TransferPace, Transfer } from '../training/transfers.ts';
@@ -24,6 +26,7 @@ export type TakenUpdate = {
   /** Only for selection by utility. */
   readonly utility?: number;
   readonly tookUs?: number;
+  readonly personal?: PersonalScore;
 };
 
 /** A round with its model, on the way to a worker. */
@@ -61,6 +64,8 @@ export type ServedWorker = {
   readonly previous: SignedFrame | null;
   /** Why the worker is being removed, until the removal is committed; null if no removal is pending. */
   readonly leaving: 'left' | 'emptyShare' | 'equivocation' | null;
+  /** Only if workers have state: what this one is told of the committed `round`. */
+  readonly standing?: WorkerStanding & { readonly round: number };
   /** Only with selection: whether the open round goes on without this worker. */
   readonly resting?: boolean;
   /** Only with `resting: silent`: whether the worker was told to send no heartbeats, so that silence is no failure. */

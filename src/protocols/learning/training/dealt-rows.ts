@@ -10,7 +10,7 @@ import { samplesOfShares } from '../../../ml/data/partitions.ts';
 import { groupRowsByPerson } from '../../../ml/data/splits.ts';
 import { permutation, streamOf } from '../../../ml/streams.ts';
 import { chooseHeldOut } from '../../../ml/tasks/local-training.ts';
-import { learnersOf, type LearnerOptions } from '../learner/options.ts';
+import type { LearningOptions } from './learning.ts';
 
 /** The keys that set rows aside. A count begins at 2, because a decoded 1 stands for 100%. */
 export const setAsideFields = {
@@ -64,9 +64,8 @@ function drawPublicRows({ labels, persons }: Dataset, wanted: number, seed: numb
 }
 
 /** Divides the rows at `places` among the learners, as `learning/cut-shards` divides all rows. */
-function divideRows(options: LearnerOptions, all: Dataset, places: readonly number[]): [NodeId, number[]][] {
-  const { train, partition, seed } = options;
-  const nodes = learnersOf(options);
+function divideRows(options: DealingOptions, all: Dataset, places: readonly number[]): [NodeId, number[]][] {
+  const { train, partition, seed, nodes } = options;
   const owners = all.owners && Uint32Array.from(places, (place) => all.owners![place]!);
   const rows = places.length === all.labels.length ? all : { ...selectShare(all, places), ...(owners && { owners }) };
   // The seed and the count decide which rows are left, so the count completes the name of these data.
@@ -78,8 +77,13 @@ function divideRows(options: LearnerOptions, all: Dataset, places: readonly numb
   });
 }
 
+type DealingOptions = Pick<LearningOptions, 'train' | 'partition'> & {
+  readonly seed: number;
+  readonly nodes: readonly NodeId[];
+};
+
 /** Sets the public rows aside, cuts the shares from the others, and holds out a part of each. Throws `SectionRefused`. */
-export function dealRows(options: LearnerOptions & SetAside, all: Dataset, isVertical: boolean): DealtRows {
+export function dealRows(options: DealingOptions & SetAside, all: Dataset, isVertical: boolean): DealtRows {
   const { seed, clientTest = 0 } = options;
   const publicRows = drawPublicRows(all, options.publicRows ?? 0, seed);
   const taken = new Set(publicRows);
