@@ -1,8 +1,14 @@
-"""The loss and the predictor of FedProto. fedproto.ts has the roles, and cites the paper."""
+"""FedProto: Y. Tan, G. Long, L. Liu, T. Zhou, Q. Lu, J. Jiang and C. Zhang, "FedProto: Federated Prototype Learning across
+Heterogeneous Clients", AAAI 2022. Each worker sends the mean features of its classes, its prototypes, and trains its own
+model towards the shared ones. No weights are merged.
+
+Unlike in the paper, a worker predicts with the shared prototypes towards which it has just trained, and with its own for
+any class that has none yet.
+"""
 from collections import OrderedDict
 
 import torch
-from orrery_trainer import serve_torch
+from orrery_trainer import Strategy, serve_torch
 from torch import nn
 from torch.nn.functional import cross_entropy, mse_loss
 
@@ -15,9 +21,8 @@ def make_model(job):
     return nn.Sequential(OrderedDict(body=body, head=nn.Linear(32, job.classes)))
 
 
-def learn(job, weights, shared, strength):
-    shared = shared or {}
-    model = job.module(weights)
+def local(job, personal, shared, strength):
+    model = job.module(personal)
     optimizer = job.make_optimizer(model.parameters())
     for x, y in job.batches():
         features = model.body(x)
@@ -28,20 +33,36 @@ def learn(job, weights, shared, strength):
         loss.backward()
         optimizer.step()
 
-    with torch.no_grad():
-        members = {str(label): model.body(job.x[job.y == label]) for label in job.y.unique().tolist()}
+    members = {str(label): model.body(job.x[job.y == label]) for label in job.y.unique().tolist()}
     prototypes = {label: features.mean(0) for label, features in members.items()}
     counts = {label: len(features) for label, features in members.items()}
-    return {"weights": model, "known": {**prototypes, **shared}, "prototypes": prototypes, "counts": counts}
+    return {"prototypes": prototypes, "counts": counts, "personal": model, "known": {**prototypes, **shared}}
 
 
-@torch.no_grad()
-def find_nearest(job, weights, known):
-    features = job.module(weights).body(job.x)
+def combine(shared, replies):
+    for label in {label for reply in replies for label in reply["counts"]}:
+        holders = [reply for reply in replies if label in reply["counts"]]
+        total = sum(reply["counts"][label] * reply["prototypes"][label] for reply in holders)
+        shared[label] = total / sum(reply["counts"][label] for reply in holders)
+    return {"shared": shared}
+
+
+def predict(job, personal, known):
+    features = job.module(personal).body(job.x)
     scores = torch.full((len(features), job.classes), UNKNOWN_CLASS_SCORE)
     for label, prototype in known.items():
         scores[:, int(label)] = -(features - prototype).square().sum(1)
     return scores
 
 
-serve_torch(make_model, jobs=[learn, find_nearest])
+fedproto = Strategy(
+    options={"strength": 1},
+    broadcast=["shared"],
+    worker_state=["personal", "known"],
+    replies=["prototypes", "counts"],
+    start=lambda: {"shared": {}},
+    local=local,
+    combine=combine,
+    predict=predict,
+)
+serve_torch(make_model, strategy=fedproto)

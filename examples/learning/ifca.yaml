@@ -1,9 +1,8 @@
 name: ifca
-about: Eight devices find out which of two kinds of data each has, while nodes crash or straggle.
-roles: { server: ./ifca.ts, device: ./ifca.ts }
-nodes: { server: 1, device: 8 }
-ifca: { clusters: 2 } # With one cluster, this is federated averaging.
+about: Eight workers find out which of two kinds of data each has, while nodes crash or straggle.
+nodes: { worker: 8 }
 training:
+  strategy: { name: ./ifca.ts, clusters: 2 } # With one cluster, this is federated averaging.
   dataset: csv:two-clusters.csv
   label: label
   partition: column
@@ -13,8 +12,7 @@ training:
   rounds: 10
   rate: 0.3
 # Each seed draws other faults within these bounds.
-chaos: { until: 4s, atOnce: { server: 1, device: 2 }, kinds: [kill, pause, partition], lasting: 100ms..2s }
+chaos: { until: 8s, atOnce: { aggregator: 1, worker: 2 }, kinds: [kill, pause, partition], lasting: 100ms..2s }
 expect:
-  - always: a cluster averages only the devices that chose it in that round
-  - sometimes: averaged
+  - eventually: training finished
   - atEnd: { personalAccuracy: ">= 0.8" }

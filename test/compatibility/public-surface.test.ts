@@ -20,6 +20,8 @@ const promised = Object.entries(readPromises());
 const deleted: readonly RegExp[] = [
   // The manual never showed these names of the modules that it offers as libraries.
   /^orrery\/protocols\/(?:htx|sphinx|vm)\/\w+: (?:advance|Step|Hop|Product|ProductHook)$/u,
+  // This example is one Python file now.
+  /^further files that ship: examples\/learning\/fedproto\.ts$/u,
   // Second spellings.
   /^scenario files: (?:draws|(?:faults|operate)\[\]\.at\.record|[\w-]+\.model = quadratic)(?: = |$)/u,
   // Keys and words that only selected an earlier behaviour.

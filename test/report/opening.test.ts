@@ -92,7 +92,7 @@ describe('the learning curves', () => {
   });
 
   it("are also in the later report of a user's own roles, whose file is not executed again", async () => {
-    const file = JSON.stringify(join(repositoryRoot, 'examples/learning/ditto.ts'));
+    const file = JSON.stringify(join(repositoryRoot, 'test/examples/learning/as-roles/ditto.ts'));
     const text = `name: own
 roles: { server: ${file}, device: ${file} }
 nodes: { server: 1, device: 2 }

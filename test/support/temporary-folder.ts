@@ -2,10 +2,15 @@
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
+import { afterAll, onTestFinished } from 'vitest';
 
-export function temporaryFolder(): string {
+function makeFolder(removeWhen: (remove: () => void) => void): string {
   const folder = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-test-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  removeWhen(() => rmSync(folder, { recursive: true, force: true }));
   return folder;
 }
+
+export const temporaryFolder = (): string => makeFolder(onTestFinished);
+
+/** For the top of a file of tests, all of which share it. */
+export const temporaryFolderOfFile = (): string => makeFolder(afterAll);

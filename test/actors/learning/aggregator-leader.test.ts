@@ -79,7 +79,7 @@ describe('a leader and the parts of a round', () => {
     expect(actor.commands).toContainEqual({
       type: 'record',
       kind: 'round-proposed',
-      data: { round: 1, complete: true, updates },
+      data: { round: 1, term: expect.any(Number), complete: true, updates },
     });
   });
 

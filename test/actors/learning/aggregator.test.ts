@@ -183,7 +183,7 @@ describe('an aggregator in a round', () => {
     expect(actor.commands).toContainEqual({
       type: 'record',
       kind: 'round-closed',
-      data: { round: 1, attendance: 2, admitted: 3, weights: '1'.repeat(64) },
+      data: { round: 1, term: 1, attendance: 2, admitted: 3, weights: '1'.repeat(64) },
     });
   });
 

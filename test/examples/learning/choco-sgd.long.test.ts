@@ -14,7 +14,9 @@ import { prepareSections } from '../../../src/scenario/prepare.ts';
 import { dataOf, distanceOf, weightsOf } from '../../actors/learning/own-roles/runs.ts';
 import { command } from '../../support/live/live-run.ts';
 import { needs, python } from '../../support/python.ts';
-import { copyWithChange, folder, readQuietScenario, readScenario, shrinkData } from './examples.ts';
+import { copyWithChange, makeExamplesFolder, readQuietScenario, readScenario, shrinkData } from './examples.ts';
+
+const folder = makeExamplesFolder();
 
 const name = 'choco-sgd';
 const small = shrinkData(readQuietScenario(name));

@@ -1,7 +1,9 @@
 /** The invariant and the declarations of each example hold under a fault, and a planted bug violates them. */
 import { runScenario } from 'orrery/testing';
 import { describe, expect, test } from 'vitest';
-import { copyWithChange, folder, names, readQuietScenario, shrinkData } from './examples.ts';
+import { copyWithChange, makeExamplesFolder, names, readQuietScenario, shrinkData } from './examples.ts';
+
+const folder = makeExamplesFolder();
 
 const restart = (role: string, after = '100ms') => ({ at: 'round 3', kill: { [role]: 1 }, restart: after });
 

@@ -5,7 +5,9 @@ import { describe, expect, test } from 'vitest';
 import { sweep } from '../../support/sampled.ts';
 import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { copyWithChange, folder, names, readQuietScenario, readScenario, shrinkData } from './examples.ts';
+import { copyWithChange, makeExamplesFolder, names, readQuietScenario, readScenario, shrinkData } from './examples.ts';
+
+const folder = makeExamplesFolder();
 
 /** A guided hunt on the small table, in which all nodes may be killed at once. */
 function huntWithAllKilled(shipped) {

@@ -15,7 +15,9 @@ import { prepareSections } from '../../../src/scenario/prepare.ts';
 import { distanceOf, tensorsIn } from '../../actors/learning/own-roles/runs.ts';
 import { command } from '../../support/live/live-run.ts';
 import { needs, python } from '../../support/python.ts';
-import { copyWithChange, folder, readQuietScenario, readScenario, shrinkData } from './examples.ts';
+import { copyWithChange, makeExamplesFolder, readQuietScenario, readScenario, shrinkData } from './examples.ts';
+
+const folder = makeExamplesFolder();
 
 const constants = { rounds: 3, localSteps: 3, batch: 16, rate: 0.1 };
 

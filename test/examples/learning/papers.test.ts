@@ -11,7 +11,9 @@ import { sha256Node } from '../../../src/platform/sha256.ts';
 import { prepareSections } from '../../../src/scenario/prepare.ts';
 import { distanceOf, weightsIn } from '../../actors/learning/own-roles/runs.ts';
 import { needs, python } from '../../support/python.ts';
-import { folder, readQuietScenario, shrinkData } from './examples.ts';
+import { makeExamplesFolder, readQuietScenario, shrinkData } from './examples.ts';
+
+const folder = makeExamplesFolder();
 
 const constants = { rounds: 6, rate: 0.3, steps: 3 };
 

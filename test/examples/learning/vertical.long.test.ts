@@ -12,7 +12,9 @@ import { readResults } from '../../live/own-roles/project.ts';
 import { needs, python } from '../../support/python.ts';
 import { sweep } from '../../support/sampled.ts';
 import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
-import { copyWithChange, folder, readQuietScenario, readScenario } from './examples.ts';
+import { copyWithChange, makeExamplesFolder, readQuietScenario, readScenario } from './examples.ts';
+
+const folder = makeExamplesFolder();
 
 const small = { rounds: 10, batch: 16, rate: 0.3 };
 

@@ -4,8 +4,10 @@ import { deliver, fit, learning, train, Vector } from 'orrery/ml';
 import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { weakenedKind } from '../../../../src/kernel/verdicts/notes.ts';
-import { folder as examples, readQuietScenario, shrinkData } from '../../../examples/learning/examples.ts';
+import { makeExamplesFolder, readQuietScenario, shrinkData } from '../../../examples/learning/examples.ts';
 import { dataOf, distanceOf, modelOf, resultOf, runFlat, weightsIn, weightsOf } from './runs.ts';
+
+const examples = makeExamplesFolder();
 
 const messages = protocol('spread', {
   messages: { Update: { round: Count, update: Vector }, Model: { round: Count, weights: Vector } },

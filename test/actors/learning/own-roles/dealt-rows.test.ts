@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { findDataset } from '../../../../src/ml/data/datasets.ts';
 import { makeRowFinder } from '../../../../src/ml/data/row-origins.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
-import { writeRowList } from '../../../../src/protocols/learning/own-roles/row-list.ts';
+import { writeRowList } from '../../../../src/protocols/learning/training/row-list.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { makeLister, parties, readRowList, runAtAll } from './parties.ts';
 import { first } from './runs.ts';

@@ -10,7 +10,7 @@ import type { OwnOptions } from '../../../../src/ml/data/own-options.ts';
 import { splitOwnSamples } from '../../../../src/ml/data/own-samples.ts';
 import { samplesOfShares, type Partition } from '../../../../src/ml/data/partitions.ts';
 import { holdOut } from '../../../../src/ml/tasks/local-training.ts';
-import { dealRows } from '../../../../src/protocols/learning/own-roles/dealt-rows.ts';
+import { dealRows } from '../../../../src/protocols/learning/training/dealt-rows.ts';
 import { readMetadata } from '../../../../src/protocols/learning/training/provenance.ts';
 import { openLearner } from '../../../../src/protocols/learning/training/restart.ts';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';

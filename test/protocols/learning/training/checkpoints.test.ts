@@ -33,11 +33,16 @@ const close = (round: number, honest = true): boolean =>
 const keep = (node: string, round: number): boolean =>
   see(node, 'worker-state-kept', { round, kept: { own: vector(20 + round) } });
 
+function closeWith(round: number, worker: string): boolean {
+  see('aggregator-00', 'round-proposed', { round, updates: [{ worker }] });
+  return close(round);
+}
+
 const due = [
   keep('worker-00', 1),
-  close(1),
+  closeWith(1, 'worker-00'),
   keep('worker-01', 2),
-  close(2),
+  closeWith(2, 'worker-01'),
   close(2),
   keep('worker-01', 3),
   close(4, false),

@@ -57,23 +57,30 @@ it('a checkpoint has the residual that each worker goes on with, also where its 
     watch.observe({ node, kind, data, honest: true } as Observation);
     store.collect([]);
   };
-  const send = (index: number, round: number, isTaken: boolean): void => {
+  const send = (index: number, round: number): void =>
     see(`worker-0${index}`, 'worker-state-kept', { round, kept: { residual: vector(10 * round + index) } });
-    if (isTaken) see('aggregator-00', 'update-counted', { round, worker: `worker-0${index}` });
-  };
-  const close = (round: number): void => see('aggregator-00', 'round-closed', { round, weights: vector(round).blob });
-  for (const index of [0, 1, 2, 3]) send(index, 1, index < 3);
-  close(1);
-  send(0, 2, true);
-  send(1, 2, false);
-  close(2);
-  send(2, 2, false);
+  const propose = (round: number, term: number, indices: number[]): void =>
+    see('aggregator-00', 'round-proposed', {
+      round,
+      term,
+      updates: indices.map((index) => ({ worker: `worker-0${index}` })),
+    });
+  const close = (round: number, term: number): void =>
+    see('aggregator-00', 'round-closed', { round, term, weights: vector(round).blob });
+  for (const index of [0, 1, 2, 3]) send(index, 1);
+  propose(1, 1, [0, 1, 2]);
+  close(1, 1);
+  for (const index of [0, 1]) send(index, 2);
+  // The proposal of term 1 is never committed, and the clocks of live nodes put that of term 2 behind its commit.
+  propose(2, 1, [0, 1]);
+  close(2, 2);
+  propose(2, 2, [0]);
+  send(2, 2);
   const files = new Map([['checkpoint', concatBytes(...watch.latest()!.pieces)]]);
   expect(prepare({ compression: 'sign', resume: '.' }, files)['resumedWorkers']).toEqual({
     'worker-00': { residual: vector(20) },
     'worker-01': { residual: vector(11) },
     'worker-02': { residual: vector(12) },
-    'worker-03': {},
   });
   expect(prepare({ strategy: 'fedadam', resume: '.' }, files)).not.toHaveProperty('resumedWorkers');
   const privacy = { mechanism: 'dp-sgd', epsilon: 8, noiseMultiplier: 4 };
@@ -88,8 +95,8 @@ it('a residual that is on no disk is left out, and the checkpoint has all else',
     watch.observe({ node, kind, data, honest: true } as Observation);
   for (const [worker, kept] of Object.entries({ 'worker-00': residual!, 'worker-01': lost! })) {
     see(worker, 'worker-state-kept', { round: 1, kept: { residual: kept } });
-    see('aggregator-00', 'update-counted', { round: 1, worker });
   }
+  see('aggregator-00', 'round-proposed', { round: 1, updates: [{ worker: 'worker-00' }, { worker: 'worker-01' }] });
   see('aggregator-00', 'round-closed', { round: 1, weights: weights!.blob });
   const files = new Map([['checkpoint', concatBytes(...watch.latest()!.pieces)]]);
   expect(prepare({ compression: 'sign', resume: '.' }, files)['resumedWorkers']).toEqual({

@@ -242,7 +242,7 @@ describe('the default', () => {
     const section = await load({});
     const prepare = (inputs: number) => {
       const model = { name: 'softmax', inputs, classes: 2 };
-      return preparePrivate(section, { model, aggregate: { name: 'mean' }, workers: 4, vectors: 1 });
+      return preparePrivate(section, { model, aggregate: { name: 'mean' }, workers: 4 });
     };
     expect(prepare(67_000_000)).toHaveProperty('secureAggregation');
     expect(prepare(68_000_000)).toEqual({});
@@ -263,9 +263,9 @@ test('a batch normalisation learns the variances of unscaled columns, with masks
         (_, row) => `${(row % 2) * 2e5 * deviation},${(row % 2) * 2e-3 * deviation},${row < 20 ? 'ill' : 'well'}`,
       ),
     ].join('\n');
-  const columns = { income: { mean: 2e5, deviation: 2e5 }, dose: { mean: 2e-3, deviation: 2e-3 } };
+  const columns = { income: { mean: 0, deviation: 1 }, dose: { mean: 0, deviation: 1 } };
   const sites = { columns, classes: ['well', 'ill'] };
-  const training = { sites, features: 'raw', model: { layers: ['batchnorm', 'dense 2'] }, batch: 40, localEpochs: 100 };
+  const training = { sites, model: { layers: ['batchnorm', 'dense 2'] }, batch: 40, localEpochs: 100 };
   const { outcome } = await expectSameModel(new Sites([tableOf(1), tableOf(3)]), training);
   const { values } = readSafetensors(outcome.modelFile!).tensors.find(({ name }) => name === '0.running_var')!;
   // The variances of the sites are 1 and 9 times these scales. A site may hold out a few rows.

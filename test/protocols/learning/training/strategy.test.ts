@@ -11,12 +11,12 @@ import { onTable, Rounds } from '../../../ml/strategies/rounds.ts';
 
 test('without its words, tasks are told of no strategy', () => {
   const { options } = new Rounds({});
-  expect({ ...mergeFields(options, 1, null), ...updateFields(options) }).toEqual({});
+  expect({ ...mergeFields(options, { round: 1, state: null }), ...updateFields(options) }).toEqual({});
 });
 
 test('a strategy gets its defaults, the samples of all workers, the rate of the round and room for its blobs', () => {
   const { options } = new Rounds({ ...onTable, strategy: 'scaffold', serverRateSchedule: 'linear' });
-  expect(mergeFields(options, 11, null)).toMatchObject({
+  expect(mergeFields(options, { round: 11, state: null })).toMatchObject({
     serverRate: 0.5,
     strategy: { samples: 48, options: { repair: 0 } },
   });
@@ -32,7 +32,8 @@ test("a scenario's own name goes before a built-in one", () => {
 
 test.each<[object, string]>([
   [{ strategy: 'FedAdam' }, 'did you mean fedadam?'],
-  [{ strategy: './mine.ts' }, 'write strategies: { mine: ./mine.ts } and strategy: mine'],
+  [{ strategy: 'mine.py' }, 'write trainer: python3 mine.py and strategy: trainer'],
+  [{ strategy: 'trainer' }, 'no trainer defines a strategy'],
   [{ strategy: { mu: 1 } }, 'a strategy needs its name'],
   [{ strategy: { name: 'fedprox', lambda: 1 } }, 'strategy fedprox has no option "lambda": expected mu'],
   [{ strategy: { name: 'fedadam', beta1: 2 } }, 'beta1 of strategy fedadam is 2: expected a number from 0 up to 1'],
@@ -58,6 +59,7 @@ test.each<[unknown, string]>([
 });
 
 test('words that do less than they seem to get advice', () => {
-  expect(strategyAdvice({ strategies: { mine: './mine.ts' }, clientTest: 0.2, personal: ['fc'] })).toHaveLength(3);
+  expect(strategyAdvice({ strategies: { mine: './mine.ts' }, clientTest: 0.2, personal: ['fc'] })).toHaveLength(2);
+  expect(strategyAdvice({ clientTest: 0.2 })).toHaveLength(1);
   expect(strategyAdvice({ strategy: 'fedbn', clientTest: 0.2, clientMetrics: true })).toEqual([]);
 });

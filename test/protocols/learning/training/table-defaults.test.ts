@@ -75,7 +75,8 @@ describe('the defaults for tables', () => {
     [{ localSteps: 5 }, { localSteps: 5, localEpochs: undefined, localStepsMin: undefined }],
     [{ weightDecay: 0.01 }, { weightDecay: 0.01, l2Penalty: undefined }],
     [{ gradientNormMax: 'off' }, { gradientNormMax: null, rounds: 40 }],
-    [{ strategy: 'scaffold' }, { strategy: 'scaffold', rounds: 40 }],
+    [{ strategy: 'scaffold' }, { strategy: { name: 'scaffold', repair: 1 }, rounds: 40 }],
+    [{ strategy: { name: 'scaffold', repair: 0 } }, { strategy: { name: 'scaffold', repair: 0 }, rounds: 40 }],
   ])('give way to %j', async (written, expected) => {
     const section = await resolve(rounds, written);
     expect(Object.fromEntries(Object.keys(expected).map((key) => [key, section[key]]))).toEqual(expected);

@@ -1,0 +1,92 @@
+/** A strategy of two functions gives one model in every world, when it is resumed, and at sites. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { command } from '../../../support/live/live-run.ts';
+import { locals, runLoop } from './plain-loops.ts';
+import { asCsv, distance, makeProject, numbersIn, scenarioWith, table, train } from './project.ts';
+
+const rowsAtSites = [table.slice(0, 40), table.slice(40, 130), table.slice(130)];
+const sites = rowsAtSites.flatMap((rows, site) => [
+  [`sites/site-0${site}/train.csv`, asCsv(rows)],
+  [`sites/site-0${site}/test.csv`, asCsv(table.slice(0, 60))],
+]);
+const folder = makeProject(Object.fromEntries(sites));
+const read = (...path: string[]) => readFileSync(join(folder, ...path));
+
+async function run(name: string, scenario: object, ...flags: string[]) {
+  writeFileSync(join(folder, `${name}.yaml`), stringify(scenario));
+  const ended = await command('run', join(folder, `${name}.yaml`), '--out', join(folder, name), ...flags);
+  expect(ended.verdict.verdict, ended.words).toBe('pass');
+  return numbersIn(read(name, 'model.safetensors'));
+}
+
+test.for(['scaffold', 'ditto', 'ifca'])('%s has the same models in all worlds, and in two parts', async (name) => {
+  const keys = { strategy: `./${name}.ts`, clientTest: '20%', quorum: '100%' };
+  const scenario = scenarioWith(keys, { nodes: { worker: 3, aggregator: 3 } });
+  const simulated = await run(name, scenario);
+  await run(`${name}-half`, scenarioWith({ ...keys, rounds: 3 }, { nodes: scenario.nodes }));
+  const others = {
+    direct: ['--world', 'direct'],
+    tcp: ['--world', 'tcp'],
+    resumed: ['--resume', join(folder, `${name}-half`)],
+  };
+  for (const [way, flags] of Object.entries(others)) {
+    expect(await run(`${name}-${way}`, scenario, ...flags), way).toEqual(simulated);
+    if (way !== 'resumed') expect(read(`${name}-${way}`, 'attendance.csv')).toEqual(read(name, 'attendance.csv'));
+    if (name === 'scaffold') continue;
+    const readPersonal = (out) => numbersIn(read(out, 'trained-models/worker-01.safetensors'));
+    expect(readPersonal(`${name}-${way}`), way).toEqual(readPersonal(name));
+  }
+});
+
+const unscaled = { mean: 0, deviation: 1 };
+const atSites = {
+  dataset: 'sites',
+  sites: { columns: { x: unscaled, y: unscaled }, classes: [0, 1, 2] },
+  features: undefined,
+  partition: undefined,
+  alpha: undefined,
+  quorum: '60%',
+  roundTimeout: '500ms',
+  rounds: 10,
+};
+const absence = {
+  nodes: { worker: 3 },
+  faults: [{ id: 'away', at: 'round 3', kill: { id: 'worker-01' }, restart: '2s' }],
+};
+const shares = new Map(rowsAtSites.map((rows, site) => [`worker-0${site}`, { rows, count: rows.length }]));
+
+test('at sites the sums are masked by default, and an absence leaves the mathematics as it is', async () => {
+  const {
+    run: { observations },
+    model,
+    attendance,
+  } = await train(folder, { ...atSites, strategy: './scaffold.ts' }, absence);
+  expect(observations.some(({ kind }) => kind === 'update-masked')).toBe(true);
+  expect(attendance.some(({ length }) => length === 2)).toBe(true);
+  expect(distance(model, runLoop(locals.scaffold, { shares, attendance }, { weighs: 'equally' }).model)).toBeLessThan(
+    1e-5,
+  );
+});
+
+test('each site gets its personal model, and their scores are pooled', async () => {
+  const {
+    run: { execution },
+    attendance,
+    measures,
+  } = await train(folder, { ...atSites, strategy: './ditto.ts' }, absence);
+  for (const [site, personal] of runLoop(locals.ditto, { shares, attendance }).states) {
+    expect(
+      distance(numbersIn(execution.outcome.filesOfNodes.get(`${site}/personal-model.safetensors`)), personal),
+    ).toBeLessThan(1e-5);
+  }
+  expect(measures.personalAccuracy).toBeGreaterThan(0.6);
+});
+
+test('sites send single replies only if the scenario turns their masks off', async () => {
+  const keys = { ...atSites, strategy: './ifca.ts' };
+  await expect(train(folder, keys, absence)).rejects.toThrow('or write secureAggregation: off');
+  expect((await train(folder, { ...keys, secureAggregation: 'off' }, absence)).run.findings).toEqual([]);
+});
