@@ -73,18 +73,18 @@ async function expectToRunAndDeploy(project: Project, scenario: string): Promise
 const shipped = (pattern: string): string[] => globSync(pattern, { cwd: repositoryRoot }).sort();
 const isModel = (file: string): boolean => readFileSync(join(repositoryRoot, file), 'utf8').includes('export default ');
 
-const exampleInPyTorch = 'examples/learning/fedproto.yaml';
+const examplesInPython = ['examples/learning/fedproto.yaml', 'examples/learning/newton.yaml'];
 
-test.for(shipped('examples/**/*.yaml').filter((file) => file !== exampleInPyTorch))('%s runs and deploys', (file) =>
+test.for(shipped('examples/**/*.yaml').filter((file) => !examplesInPython.includes(file)))('%s runs and deploys', (file) =>
   expectToRunAndDeploy(projectWithExamples(), file),
 );
 
-test(`${exampleInPyTorch} runs and deploys (needs PyTorch)`, async (context) => {
+test.for(examplesInPython)('%s runs and deploys (needs PyTorch)', async (example, context) => {
   needs(context, 'torch');
   const project = projectWithExamples();
-  const file = join(project.folder, exampleInPyTorch);
+  const file = join(project.folder, example);
   writeFileSync(file, readFileSync(file, 'utf8').replace('python3', python));
-  await expectToRunAndDeploy(project, exampleInPyTorch);
+  await expectToRunAndDeploy(project, example);
 });
 
 test('an example that trains finds its table where it is installed', async () => {

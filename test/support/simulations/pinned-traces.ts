@@ -12,14 +12,14 @@ import { scenarioFiles, verdictOf } from './shipped-scenarios.ts';
 export const pinnedFile = fileURLToPath(new URL('../../../scenarios/pinned-traces.txt', import.meta.url));
 
 /**
- * The numbers of PyTorch depend on its version and on the processor, so this trace cannot be pinned.
- * test/examples/learning/own-jobs.long.test.ts runs the example as it ships.
+ * The numbers of PyTorch and NumPy depend on their versions and on the processor, so these traces cannot be pinned.
+ * test/end-to-end/deployed/from-the-package.long.test.ts runs the examples as they ship.
  */
-const exampleInPyTorch = 'examples/learning/fedproto.yaml';
+const examplesInPython = ['examples/learning/fedproto.yaml', 'examples/learning/newton.yaml'];
 
 /** The scenarios whose traces are pinned. */
 export const pinnedScenarios = (): readonly string[] =>
-  scenarioFiles('scenarios/**/*.yaml', 'examples/**/*.yaml').filter((file) => file !== exampleInPyTorch);
+  scenarioFiles('scenarios/**/*.yaml', 'examples/**/*.yaml').filter((file) => !examplesInPython.includes(file));
 
 /** The line of a run. */
 export function lineOf(

@@ -100,7 +100,8 @@ test.for(['alie', 'ipm', 'mimic', 'label-flip', 'stale-replay', 'any'])(
       ];
       expect(attacked.run.findings).toEqual([]);
       expect(attacked.run.observations.filter(({ kind }) => kind === 'task-failed')).toEqual([]);
-      if (as !== 'any' && strategy === './scaffold.ts') expect(attacked.model).not.toEqual(honest.model);
+      const mustMove = as !== 'any' && strategy === './scaffold.ts';
+      expect(distance(attacked.model, honest.model) > 0 || !mustMove).toBe(true);
     }
   },
 );

@@ -1,9 +1,10 @@
 /** A strategy of two functions gives one model in every world, when it is resumed, and at sites. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { command } from '../../../support/live/live-run.ts';
+import { repositoryRoot } from '../../../tidy/sources.ts';
 import { locals, runLoop } from './plain-loops.ts';
 import { asCsv, distance, makeProject, numbersIn, scenarioWith, table, train } from './project.ts';
 
@@ -39,6 +40,17 @@ test.for(['scaffold', 'ditto', 'ifca'])('%s has the same models in all worlds, a
     const readPersonal = (out) => numbersIn(read(out, 'trained-models/worker-01.safetensors'));
     expect(readPersonal(`${name}-${way}`), way).toEqual(readPersonal(name));
   }
+});
+
+test('a checkpoint that 0.5.1 has stored goes on to the model of a training in one piece', async () => {
+  cpSync(join(repositoryRoot, 'test/compatibility/stored/two-functions'), join(folder, 'stored'), { recursive: true });
+  const models = [];
+  for (const flags of [[], ['--resume', join(folder, 'stored/half')]]) {
+    const out = join(folder, `stored-${flags.length}`);
+    await command('run', join(folder, 'stored/stored.yaml'), '--set', 'training.rounds=4', '--out', out, ...flags);
+    models.push(numbersIn(readFileSync(join(out, 'model.safetensors'))));
+  }
+  expect(models[1]).toEqual(models[0]);
 });
 
 const unscaled = { mean: 0, deviation: 1 };
