@@ -185,7 +185,9 @@ function writeFilesOfNodes(folder: RunFolder, parent: string, { filesOfNodes }: 
     folder.writeInput(`${parent}/${path}`, path.endsWith('.safetensors') ? addVersion(file) : file);
   }
   const names = new Set(Array.from(filesOfNodes.keys(), (path) => basename(path)));
-  if (filesOfNodes.has([...names][0]!)) return [`The run's folder ${parent} has the personal model of each worker.`];
+  if (filesOfNodes.has([...names][0]!)) {
+    return [`The run's folder ${parent} has the personal model of each worker that a round has counted.`];
+  }
   return [`The run's folder ${parent} has each site's ${[...names].join(' and ')}.`];
 }
 

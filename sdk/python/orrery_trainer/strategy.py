@@ -8,7 +8,7 @@ class Strategy:
 
     A function gets those of the following values that it names as parameters, and returns a dict.
 
-    start(job, weights) -> the first values of any state, which is otherwise None
+    start(job, weights) -> the first values of any state but an addressed one, which is otherwise None
     local(job, weights, worker, is_state_lost, STATE…) -> the sums or replies, and the worker's state that changes
     combine(job, weights, mean, sum, replies, count, workers, share, rate, STATE…) -> "weights", and the state that changes
     predict(job, weights, STATE…) -> the outputs for `job.x`, where the weights alone do not predict
@@ -57,13 +57,13 @@ class Strategy:
         offered = offer(job, {"weights": weights, "options": {**defaults, **chosen_options}})
         return {**declared, "sums": self._sums(**choose_arguments(self._sums, offered, "sums"))}
 
-    def require_released(self, job, given, released):
+    def require_declared(self, job, given, declared_names):
         """A site gets the declarations from the coordinator, which must not turn a worker's state into a reply."""
         declared = self.describe(job, given["weights"], given["options"])
         sums = declared.get("sums", () if "replies" in declared else ("update",))
-        own = [*(f"sum {name}" for name in sums), *(f"reply {name}" for name in declared.get("replies", ()))]
-        if sorted(own) != sorted(released):
-            raise ValueError("the strategy has other sums or replies than this training began with")
+        own = [f"{kind} {name}" for kind, names in {**self._lists, "sums": sums}.items() for name in names]
+        if sorted(own) != sorted(declared_names):
+            raise ValueError("the strategy declares other names than this training began with")
 
 
 GIVEN_NAMES = frozenset("job weights options worker is_state_lost mean sum replies count workers share rate".split())

@@ -12,7 +12,7 @@ class TorchTensors:
 
     def prepare(self, job):
         self._federated = dict.fromkeys(tensor["name"] for tensor in job._head["tensors"])
-        is_predicting = "released" in job._head and job._head["function"] == "predict"
+        is_predicting = "declaredNames" in job._head and job._head["function"] == "predict"
         job.module = lambda weights: self._make_module(weights).train(not is_predicting)
         job.make_optimizer = functools.partial(self._trainer.make_optimizer, job)
         if self._trainer.device != "cpu":

@@ -38,7 +38,14 @@ export function decodeText(bytes: Uint8Array, guessCodePage?: () => CodePageGues
   const head = new TextDecoder(encoding).decode(bytes.subarray(0, 1_024));
   if (/^[^\r\n]*\0/u.test(head)) return decodedAs(bytes, encoding, { message: 'is not text' });
   if (findOddPiece(bytes, encoding) === undefined) return decodedAs(bytes, encoding);
-  if (head.includes('\0') || first === 0 || second === 0) return decodedAs(bytes, encoding, { message: 'is not text' });
+  if (head.includes('\0')) {
+    const lines = head.slice(0, head.indexOf('\0')).split(/\r\n?|\n/u);
+    return decodedAs(bytes, encoding, {
+      message: 'is not text',
+      at: { line: lines.length, column: lines.at(-1)!.length + 1 },
+    });
+  }
+  if (first === 0 || second === 0) return decodedAs(bytes, encoding, { message: 'is not text' });
 
   const guess = encoding === 'UTF-8' ? guessCodePage?.() : undefined;
   if (guess !== undefined && 'page' in guess) return decodedAs(bytes, guess.page, findOddByte(bytes, guess.page));
@@ -75,11 +82,18 @@ export function* decodePieces(bytes: Uint8Array, encoding: string, isStrict = fa
   }
 }
 
+/** A decoder reads a byte that a code page of Windows leaves undefined as an invisible control character. */
+const hasUndefinedByte = (text: string, encoding: string): boolean =>
+  encoding.startsWith('Windows-') && /[\x80-\x9f]/u.test(text);
+
 /** The offset of the first piece that does not fit the encoding. */
 function findOddPiece(bytes: Uint8Array, encoding: string): number | undefined {
   let offset = 0;
   try {
-    for (const _ of decodePieces(bytes, encoding, true)) offset += pieceBytes;
+    for (const piece of decodePieces(bytes, encoding, true)) {
+      if (hasUndefinedByte(piece, encoding)) return offset;
+      offset += pieceBytes;
+    }
     return undefined;
   } catch {
     return offset;
@@ -100,6 +114,7 @@ function findOddByte(bytes: Uint8Array, encoding: string, remark?: string): Text
       const end = start + (start < oddPiece ? pieceBytes : 1);
       const text = decoder.decode(bytes.subarray(start, end), { stream: true });
       start = end;
+      if (hasUndefinedByte(text, encoding)) break;
       if (text === '') continue;
       const lines = (lastLetter === '\r' ? text.replace(/^\n/u, '') : text).split(/\r\n?|\n/u);
       at.line += lines.length - 1;

@@ -6,7 +6,7 @@ import type { Dataset } from '../data/dataset.ts';
 import { packPredictor, predictorTensorPrefix } from '../models/predictor-file.ts';
 import type { NamedTensor } from '../models/safetensors.ts';
 import { evaluateBatches, type Evaluation } from '../training/evaluation.ts';
-import { scoreHeldOut, type HeldOutScores } from '../training/held-out-scores.ts';
+import { scoreHeldOut, type HeldOutScores, type WantedScores } from '../training/held-out-scores.ts';
 import { batchLoss, defaultLoss } from '../training/losses.ts';
 import type { OwnJobInput } from './job-input.ts';
 import { readStored, replaceStored, type Path } from './job-values.ts';
@@ -53,7 +53,11 @@ function toLogits(outputs: Float32Array, classes: number): Float32Array {
 }
 
 /** Computes the metrics of a predictor's outputs for these rows. Throws `ResultRefused`. */
-export function scorePredictions(result: unknown, data: Dataset): Evaluation & HeldOutScores {
+export function scorePredictions(
+  result: unknown,
+  data: Dataset,
+  wanted: WantedScores = { wantsAllFigures: true, groupMin: 1 },
+): Evaluation & HeldOutScores {
   const { classes } = data;
   const given = readOutputs(result, data);
   const outputs = data.targets === undefined ? toLogits(given, classes) : given;
@@ -67,7 +71,7 @@ export function scorePredictions(result: unknown, data: Dataset): Evaluation & H
     }
     return batchLoss(defaultLoss(data), data, samples, columns);
   });
-  return { ...evaluation, ...scoreHeldOut(data, evaluation, () => outputs, { wantsAllFigures: true, groupMin: 1 }) };
+  return { ...evaluation, ...scoreHeldOut(data, evaluation, () => outputs, wanted) };
 }
 
 /**

@@ -22,8 +22,8 @@ export interface TrainerFunction {
   readonly name: string;
   /** Where its result has the tensors of the model. */
   readonly vectors: VectorPlaces;
-  /** Set for a function of the trainer's strategy: the names that the training takes to leave a worker. */
-  readonly released?: readonly string[];
+  /** Set for a function of the trainer's strategy: the names that the training takes it to declare. */
+  readonly declaredNames?: readonly string[];
 }
 
 function makeRequest(called: TrainerFunction, model: ProcessModel, source: ToolSource): ProgramRequest {
@@ -58,7 +58,7 @@ function makeRequest(called: TrainerFunction, model: ProcessModel, source: ToolS
   const settings = { ...others, optimizer, weightDecay, ...(steps !== undefined && { localSteps: steps }) };
   const call = { call: 'job', function: called.name, job: name, given, vectors, rows, seed, worker, round, tag };
   const { head, body } = requestOf(
-    { ...call, ...settings, ...(called.released && { released: called.released }) },
+    { ...call, ...settings, ...(called.declaredNames && { declaredNames: called.declaredNames }) },
     model,
     {},
     arrays,

@@ -117,8 +117,11 @@ export const describeSizes = (model: Model, data: Algorithm['data'], options: Su
 });
 
 /**
- * The names that leave a worker. A site gets the `Algorithm` from the coordinator, and compares these with its own code.
- * Otherwise a coordinator could declare a worker's state to be a reply.
+ * All declared names, each behind its kind. A site gets the `Algorithm` from the coordinator, and compares these with its
+ * own code. Otherwise a coordinator could declare a worker's state to be a reply, or a broadcast to be addressed.
  */
-export const listReleasedNames = ({ sums, replies }: Pick<Algorithm, 'sums' | 'replies'>): string[] =>
-  [...sums.map(({ name }) => `sum ${name}`), ...replies.map((name) => `reply ${name}`)].sort();
+export const listDeclaredNames = (declared: Declarations): string[] =>
+  [
+    ...declared.sums.map(({ name }) => `sums ${name}`),
+    ...listKeys.flatMap((key) => declared[key].map((name) => `${key} ${name}`)),
+  ].sort();

@@ -1,5 +1,3 @@
-import { isObject } from '../../kernel/user-code/user-calls.ts';
-import { findCaller } from '../own-jobs/user-lines.ts';
 /**
  * What a strategy is: pure functions that run before and after a worker's training, and at the server's step.
  *
@@ -7,6 +5,8 @@ import { findCaller } from '../own-jobs/user-lines.ts';
  * built-in strategies (built-in.ts) and users' strategies have the same form, which docs/learning/strategies.md
  * describes. A user's strategy may instead have the form of two-functions.ts.
  */
+import { isObject } from '../../kernel/user-code/user-calls.ts';
+import { findCaller } from '../own-jobs/user-lines.ts';
 import type { optimizerNames } from '../training/optimizer.ts';
 import { definitionSites, hasTwoFunctions, type TwoFunctionStrategy } from './two-functions.ts';
 

@@ -1,8 +1,8 @@
-import type { JobTools } from '../own-jobs/job-tools.ts';
 /**
  * A strategy as two functions: `local` at each worker, and `combine` at the aggregator. docs/learning/algorithms.md
  * describes them, and algorithm.ts is what a training knows of such a strategy.
  */
+import type { JobTools } from '../own-jobs/job-tools.ts';
 import type { Named, PlainTensor, Shapes } from '../own-jobs/tensors.ts';
 import type { DefinitionSite } from '../own-jobs/user-lines.ts';
 import type { StrategyOption } from './definition.ts';

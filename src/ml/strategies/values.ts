@@ -1,13 +1,13 @@
+/**
+ * The values of a strategy of two functions: tensors, numbers and texts, also in lists and under names. A record of them is
+ * one blob of canonical bytes, in which a tensor is `{ $tensor: BYTES, shape, isInteger }`.
+ */
 import { decode, encode, type Value } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { describeValue, isObject } from '../../kernel/user-code/user-calls.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
-/**
- * The values of a strategy of two functions: tensors, numbers and texts, also in lists and under names. A record of them is
- * one blob of canonical bytes, in which a tensor is `{ $tensor: BYTES, shape, isInteger }`.
- */
 import {
   checkTensor,
   isPlainTensor,

@@ -1,3 +1,7 @@
+/**
+ * The server's step under a strategy with the function `combine`: from the sums or replies of a round to the next model,
+ * state and broadcast.
+ */
 import { parseNodeId } from '../../kernel/ids.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
@@ -13,10 +17,6 @@ import type { Strategy } from '../strategies/strategy.ts';
 import { copyValues, parseValues, pickValues, readValues, writeValues, type Values } from '../strategies/values.ts';
 import { addUp } from '../training/held-out-sums.ts';
 import { aggregateByRule, aggregateReports, type RuleInput } from './rule-merging.ts';
-/**
- * The server's step under a strategy with the function `combine`: from the sums or replies of a round to the next model,
- * state and broadcast.
- */
 import type { NextModel, StepInput } from './server-step.ts';
 import { splitState } from './stored-memory.ts';
 import {

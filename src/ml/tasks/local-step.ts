@@ -1,3 +1,4 @@
+/** `learning/train` under a strategy with the function `local`: what it is given, and what becomes of its result. */
 import * as Schema from 'effect/Schema';
 import type { TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
@@ -42,7 +43,6 @@ import {
   type CallBasis,
 } from './strategy-calls.ts';
 import { readDataset, readVector } from './task-blobs.ts';
-/** `learning/train` under a strategy with the function `local`: what it is given, and what becomes of its result. */
 import type { TrainInput } from './task-inputs.ts';
 import { writeVectors } from './vector-blobs.ts';
 import { applyMomentum } from './worker-momentum.ts';

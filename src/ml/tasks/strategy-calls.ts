@@ -1,3 +1,4 @@
+/** Calls a function of a strategy of two functions, in TypeScript or in the trainer, with the tools of an own job. */
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { moduleOf } from '../../kernel/user-code/modules.ts';
@@ -23,13 +24,12 @@ import {
   type Shapes,
 } from '../own-jobs/tensors.ts';
 import { hasFunction, type Algorithm, type FunctionName } from '../strategies/algorithm.ts';
-import { describeSizes, listReleasedNames, readDeclarations } from '../strategies/declarations.ts';
-/** Calls a function of a strategy of two functions, in TypeScript or in the trainer, with the tools of an own job. */
+import { describeSizes, listDeclaredNames, readDeclarations } from '../strategies/declarations.ts';
 import type { Strategy } from '../strategies/strategy.ts';
 import { definitionSites, type TwoFunctionStrategy } from '../strategies/two-functions.ts';
 import { copyValues, type Values } from '../strategies/values.ts';
 import type { Evaluation } from '../training/evaluation.ts';
-import type { HeldOutScores } from '../training/held-out-scores.ts';
+import type { HeldOutScores, WantedScores } from '../training/held-out-scores.ts';
 
 /** A strategy that has an algorithm. */
 export type AlgorithmStrategy = Strategy & { readonly algorithm: Algorithm };
@@ -61,21 +61,19 @@ function findVectors({ sums }: Algorithm): VectorPlaces {
   return { fields: Object.fromEntries(names.map((name) => [name, true])), rest: false };
 }
 
-/** Throws `TaskRefused` if the user's code has other sums or replies than the training expects of it. */
+/** Throws `TaskRefused` if the user's code has other names than the training expects of it. */
 function findCallee(name: FunctionName, { strategy, model }: CallBasis): Callee {
   const { algorithm } = strategy;
   const who = `the function ${name}`;
-  const released = listReleasedNames(algorithm);
+  const declaredNames = listDeclaredNames(algorithm);
   if (algorithm.isInTrainer) {
-    return { who, definedAt: undefined, run: { name, vectors: findVectors(algorithm), released } };
+    return { who, definedAt: undefined, run: { name, vectors: findVectors(algorithm), declaredNames } };
   }
 
   const definition = moduleOf(strategy.module!)['default'] as TwoFunctionStrategy & Values;
   const declared = readDeclarations(strategy.name, definition, describeSizes(model, algorithm.data, strategy.options));
-  if (listReleasedNames(declared).join() !== released.join() || !declared.functions.includes(name)) {
-    throw new TaskRefused(
-      `strategy ${strategy.name} has other sums, replies or functions than this training began with`,
-    );
+  if (listDeclaredNames(declared).join() !== declaredNames.join() || !declared.functions.includes(name)) {
+    throw new TaskRefused(`strategy ${strategy.name} has other names or functions than this training began with`);
   }
   const run = (given: never, tools: JobTools): unknown => definition[name]!(given, tools);
   return { who, definedAt: definitionSites.get(definition), run };
@@ -135,11 +133,15 @@ export function readFields(result: unknown, names: readonly string[]): Values {
 /** The first values of all states. */
 export function callStart(basis: CallBasis, context: TaskContext): Values {
   if (!hasFunction(basis.strategy, 'start')) return {};
-  const { serverState, broadcast, workerState } = basis.strategy.algorithm;
+  const { serverState, broadcast, addressed, workerState } = basis.strategy.algorithm;
   // A worker computes the first broadcast itself, perhaps rounds after the server, and must draw as the server did.
-  return callStrategy('start', { ...basis, round: 1 }, {}, context, (result) =>
-    copyValues(readFields(result, [...serverState, ...broadcast, ...workerState])),
-  );
+  return callStrategy('start', { ...basis, round: 1 }, {}, context, (result) => {
+    const early = addressed.find((name) => isObject(result) && name in result);
+    if (early !== undefined) {
+      throw new ResultRefused(`${early}, but only combine addresses values, which are null in round 1`);
+    }
+    return copyValues(readFields(result, [...serverState, ...broadcast, ...workerState]));
+  });
 }
 
 /** The numbers of some tensors in the order of their names. Throws `ResultRefused` unless they have these shapes. */
@@ -176,8 +178,9 @@ export function scorePredictor(
   values: Values,
   rows: Dataset,
   context: TaskContext,
+  wanted?: WantedScores,
 ): Evaluation & HeldOutScores {
-  return callStrategy('predict', basis, { values, rows }, context, (result) => scorePredictions(result, rows));
+  return callStrategy('predict', basis, { values, rows }, context, (result) => scorePredictions(result, rows, wanted));
 }
 
 /** The blob of a model file that holds all that `predict` is given. */

@@ -99,7 +99,11 @@ export const evaluateTask = defineLearningTask({
       const basis = { strategy: input.predictor.strategy as AlgorithmStrategy, model, weights, round };
       const sent = readValues(input.predictor.broadcast, 'the broadcast', context) ?? callStart(basis, context);
       const values = pickValues(basis.strategy.algorithm.broadcast, sent);
-      return { ...scorePredictor(basis, values, readDataset(model, test, 'test set', context), context) };
+      const rows = readDataset(model, test, 'test set', context);
+      // A dealt test set is no site's, and no one can ask the predictor after the run.
+      if (worker === undefined) return { ...scorePredictor(basis, values, rows, context) };
+      const scores = scorePredictor(basis, values, rows, context, input);
+      return wantsSums ? { ...scores } : { loss: scores.loss, accuracy: scores.accuracy };
     }
     if (model.name === 'process' && worker !== undefined) {
       const rows = test === null ? undefined : readDataset(model, test, 'test set', context);

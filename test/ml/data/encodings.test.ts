@@ -84,6 +84,14 @@ describe('one odd byte', () => {
     expect(() => read(latin1('\xef\xbb\xbfx,label\n1,\xe9\n'))).toThrow('a.csv:2');
   });
 
+  it('is refused with its line if the code page leaves it undefined, or if it is a NUL', () => {
+    const table = tableOf(['bénin', 'sévère']);
+    expect(() => read(latin1(`${table}1,b\x81nin\n`))).toThrow(
+      /^a\.csv:62: is not Windows-1252 text: found the byte 0x81/u,
+    );
+    expect(() => read(latin1(table.replace('\n', '\n\0')))).toThrow('a.csv:2: is not text');
+  });
+
   it('changes no other row of a code page, or is refused with its line', (context) => {
     const tables = [classesByCodec[0], classesByCodec[7], classesByCodec[14]].map(
       ([codec, classes]) => [codec, tableOf(classes)] as const,

@@ -75,7 +75,7 @@ function announceStart(step: AggregatorStep): void {
 
 // Evaluations run concurrently with the next round, since no decision depends on their results.
 
-/** Otherwise the workers score the models on their own rows. */
+/** Whether the leader scores the models. At sites, and under a personal predictor, the workers do. */
 const evaluatesModels = ({ options }: AggregatorContext): boolean =>
   options.sites === undefined && !predictsPersonally(options.strategy);
 

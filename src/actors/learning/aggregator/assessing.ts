@@ -55,9 +55,9 @@ export function computeMergeMetrics(step: AggregatorStep, { result }: EventOf<'c
   const merged = mergeResultWith(step.state, result);
   step.set({ merging: { ...merging, merged } });
   if (lacksAttendance(step.state, merged)) {
-    const workers = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));
+    const updates = parts.flatMap(({ counted }) => counted.map(({ worker, digest }) => ({ worker, digest })));
     const lastCounted = ledger.carried?.lastCounted ?? null;
-    const attendance: NoteAttendanceInput = { lastCounted, round: ledger.round + 1, workers };
+    const attendance: NoteAttendanceInput = { lastCounted, round: ledger.round + 1, updates };
     return step.compute(noteAttendanceTask.name, key, attendance);
   }
   if (!lacksHistory(step.state, merged)) {

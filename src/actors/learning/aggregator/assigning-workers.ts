@@ -1,8 +1,16 @@
+/**
+ * Works out which workers this aggregator serves, cuts their shards of the data, and sends them the open round.
+ *
+ * The assignment follows from the committed list of workers and from the leader's list of serving members, so every
+ * member computes the same assignment without further messages. A member that takes over a worker asks it for its
+ * update again. It recomputes the worker's shard from the same list of workers, which gives the same bytes.
+ */
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
+import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import {
   admissionOf,
   changedWorkers,
@@ -18,14 +26,6 @@ import {
   workersOf,
   type ServedWorker,
 } from '../../../protocols/learning/work-sharing/rules.ts';
-/**
- * Works out which workers this aggregator serves, cuts their shards of the data, and sends them the open round.
- *
- * The assignment follows from the committed list of workers and from the leader's list of serving members, so every
- * member computes the same assignment without further messages. A member that takes over a worker asks it for its
- * update again. It recomputes the worker's shard from the same list of workers, which gives the same bytes.
- */
-import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { listRosterRows, makeRosterTree } from '../roster-tree.ts';
 import { requestHeartbeatsOfSelected, withHeartbeatsExpected, withRestingFlag, withRestingFlags } from './cohort.ts';
 import { isLargeTraining, isOver, leads, type AggregatorContext } from './context.ts';
@@ -175,7 +175,7 @@ export function cutMissingShards(step: AggregatorStep): void {
     underWay += 1;
     const keyCount = step.state.keyCount + 1;
     step.set({ keyCount, workers: withWorker(step.state.workers, { ...row, cut: 'underWay' }) });
-    const input = { ...shardTaskFields(options), workers: workersOfPartition(ledger, row.among), worker: row.node };
+    const input = { ...shardTaskFields(options), workers: workersOfPartition(step.state, row.among), worker: row.node };
     step.compute(cutTaskName, cutKey(row.node, keyCount), input);
   }
 }
@@ -197,7 +197,7 @@ function cutShardsTogether(step: AggregatorStep): void {
   const owners = listRosterRows(markedWorkers)
     .filter(isBeingCut)
     .map(({ node }) => node);
-  const input = { ...shardTaskFields(options), workers: workersOfPartition(ledger, among), owners };
+  const input = { ...shardTaskFields(options), workers: workersOfPartition(step.state, among), owners };
   step.compute(cutManyTaskName, `shares-${keyCount}`, input);
 }
 
@@ -205,9 +205,14 @@ function cutShardsTogether(step: AggregatorStep): void {
 export const isBeingCut = ({ cut, leaving }: ServedWorker): boolean => cut === 'underWay' && leaving === null;
 const isAnyBeingCut = workerSearch(isBeingCut);
 
-/** The workers among which the data are divided for a worker that was admitted as one of the first `among`. */
-function workersOfPartition(ledger: CheckpointState, among: number): readonly NodeId[] {
-  return ledger.workers.slice(0, among).map(({ worker }) => worker);
+/**
+ * The workers among which the data are divided for a worker that was admitted as one of the first `among`. A declared
+ * worker that is late is among them too, so that no fault changes the rows of any worker.
+ */
+function workersOfPartition({ ledger, options, declaredWorkers }: AggregatorContext, among: number): readonly NodeId[] {
+  const admitted = ledger.workers.slice(0, among).map(({ worker }) => worker);
+  const declared = options.train === null ? [] : (options.dealtTo ?? Array(declaredWorkers).keys());
+  return [...new Set([...admitted, ...Array.from(declared, (index) => makeNodeId('worker', index))])];
 }
 
 /** A worker may be reassigned away and back while its shard is being computed, so the key includes the attempt. */

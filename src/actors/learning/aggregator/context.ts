@@ -218,6 +218,8 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly cohort?: DrawOfRound & { readonly workers: readonly NodeId[]; readonly sinceUs: Micros };
   readonly readingCohort?: (DrawOfRound & { readonly key: string }) | null;
   readonly readingStandings?: StandingsRequest | null;
+  /** How often in a row a trainer has failed to recompute a round. */
+  readonly failedVerifications?: number;
   /** When the first selection of the training was made, on this node's monotonic clock. */
   readonly firstSelectionUs?: Micros;
   /** Only with `selection.devices`: the last report of each worker. */

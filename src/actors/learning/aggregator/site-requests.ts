@@ -1,3 +1,11 @@
+/**
+ * How a member asks its sites, the workers with data of their own, to evaluate each committed model and to keep the
+ * last one. The member pools their reports, and offers the pool to the leader (site-leading.ts).
+ *
+ * The current request follows from the ledger, so it survives any change of leader. Reports are held in memory only,
+ * because a site repeats its report to whichever member asks. The request to keep the final model stays open, so a site
+ * that returns or joins later also gets that model.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
@@ -12,14 +20,6 @@ import {
 } from '../../../protocols/learning/training/site-figures.ts';
 import type { SiteRequest, FinishedModel } from '../../../protocols/learning/training/site-messages.ts';
 import { isAwaitedInRound } from '../../../protocols/learning/work-sharing/rules.ts';
-/**
- * How a member asks its sites, the workers with data of their own, to evaluate each committed model and to keep the
- * last one. The member pools their reports, and offers the pool to the leader (site-leading.ts).
- *
- * The current request follows from the ledger, so it survives any change of leader. Reports are held in memory only,
- * because a site repeats its report to whichever member asks. The request to keep the final model stays open, so a site
- * that returns or joins later also gets that model.
- */
 import { listRosterRows } from '../roster-tree.ts';
 import { isOver, leads, type AggregatorContext } from './context.ts';
 import type { SiteSurvey } from './site-context.ts';

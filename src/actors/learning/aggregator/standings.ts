@@ -1,13 +1,13 @@
+/**
+ * What a member tells each of its workers about the last committed round: whether it has counted that worker's reply, and
+ * what the strategy has for that worker alone. Both are in blobs (round-commit/attendance.ts), so a task reads them.
+ */
 import {
   readStandingsTask,
   type ReadStandingsInput,
   type WorkerStanding,
 } from '../../../protocols/learning/round-commit/attendance.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-/**
- * What a member tells each of its workers about the last committed round: whether it has counted that worker's reply, and
- * what the strategy has for that worker alone. Both are in blobs (round-commit/attendance.ts), so a task reads them.
- */
 import type { AggregatorContext } from './context.ts';
 import { startListTask } from './list-tasks.ts';
 import type { AggregatorStep } from './step.ts';
@@ -18,7 +18,9 @@ export function findStanding(
   row: ServedWorker,
 ): Partial<WorkerStanding> | undefined {
   if (options.isTransactional !== true) return {};
-  if (ledger.carried?.lastCounted === undefined) return { counted: 0 };
+  const { lastCounted, hasCountedNobody = ledger.round === 0 } = ledger.carried ?? {};
+  // Rounds of an earlier version of Orrery have left no table.
+  if (lastCounted === undefined) return hasCountedNobody ? { counted: 0 } : {};
   if (row.standing?.round !== ledger.round) return undefined;
   const { round: _, ...standing } = row.standing;
   return standing;

@@ -11,6 +11,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
+import { stepsInTrainer } from '../../../ml/strategies/strategy.ts';
 import { mergeTotalsTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { defined, serverStateOf, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {
@@ -191,13 +192,20 @@ function finishVerification(step: AggregatorStep, { task, result }: EventOf<'com
   acceptOrDispute(step, { model: merged.weights, server: merged, fingerprint: merged.fingerprint ?? null });
 }
 
+const failedVerificationsMax = 3;
+
 /** Disputes an entry that could not be recomputed, unless only the device failed and a retry may succeed. */
 function handleFailedVerification(step: AggregatorStep, { key, task, reason }: EventOf<'computeFailed'>): void {
   const verifying = present(step.state.verifying, 'the entry that could not be recomputed');
   assert(key === verifying.key, 'the failed task is not the one that recomputes the entry');
   step.set({ verifying: null });
   step.observe('task-failed', { task, reason });
-  if (reason !== deviceFailed) dispute(step, verifying, reason);
+  if (reason === deviceFailed) return;
+  // The process of a trainer may fail once, and must not end the training by that.
+  const failedVerifications = (step.state.failedVerifications ?? 0) + 1;
+  const mayRetry = stepsInTrainer(step.state.options.strategy) && failedVerifications < failedVerificationsMax;
+  if (mayRetry) step.set({ failedVerifications });
+  else dispute(step, verifying, reason);
 }
 
 /** What this member has recomputed from an entry's evidence. */
@@ -221,6 +229,7 @@ function acceptOrDispute(step: AggregatorStep, { model, server, fingerprint = nu
     whyModelDiffers(step.state, decree.model, model) ??
     whyServerStateDiffers(decree, server) ??
     whyPartsAreInvalid(step.state, entry, fingerprint);
+  if (step.state.failedVerifications !== undefined) step.set({ failedVerifications: 0 });
   if (reason === undefined) applyRaftOutcome(step, confirmEntry(agreement, index, term, model, server));
   else dispute(step, entry, reason);
 }
@@ -246,7 +255,12 @@ function dispute(step: AggregatorStep, { index, term }: Pick<CommitteeEntry, 'in
  */
 function stopForDispute(step: AggregatorStep, { from, message }: EventOf<'ResultDisputed'>): void {
   let { agreement } = step.state;
-  if (!leads(step.state) || !agreement.members.includes(from)) return;
+  const isProposed = agreement.log.some(
+    ({ decree }) => decree.kind === 'roundClosed' && decree.round === message.round,
+  );
+  if (!leads(step.state) || !agreement.members.includes(from) || !mergesByOwnCode(step.state.options) || !isProposed) {
+    return;
+  }
   for (const entry of agreement.log) {
     if (entry.model === null || entry.index <= step.state.ledger.index) continue;
     agreement = offerEvidence(agreement, entry.index, { kind: 'model', model: entry.model, ...serverStateOf(entry) });

@@ -113,8 +113,8 @@ export const plainRound = {
 
 /** Begins a round, and drops the update of the last one. The aggregator that has opened it now serves this worker. */
 function beginRound(step: WorkerStep, { from, message }: EventOf<'RoundOpened'>): void {
-  const { round, weights, witness, broadcast, counted, addressed } = message;
-  settleState(step, round - 1, counted);
+  const { round, weights, witness, broadcast, addressed } = message;
+  settleState(step, round - 1, message);
   step.set({
     aggregator: from,
     witness,

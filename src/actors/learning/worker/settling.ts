@@ -4,29 +4,43 @@
  * The worker saves the new state with its reply, beside the state that it was computed from. Whatever an aggregator asks
  * of it next names the last round that has counted it (round-commit/attendance.ts), and so decides between the two.
  */
+import type { WorkerStanding } from '../../../protocols/learning/round-commit/attendance.ts';
 import type { CommittedState, WorkerContext } from './context.ts';
 import type { WorkerStep } from './step.ts';
 
+type Standing = Partial<Pick<WorkerStanding, 'counted' | 'countedUpdate'>>;
+
 const noState: CommittedState = { round: 0, kept: null };
 
-/** The newest state on the worker's disk that a round has counted. */
-function findCountedState({ trained, committed = noState }: WorkerContext, counted: number): CommittedState {
-  if (trained === undefined) return committed;
-  // A record of an earlier version has no state from before its round.
-  if (trained.round === counted || trained.before === undefined) return { round: trained.round, kept: trained.kept };
-  return trained.before;
+/** The newest state on the worker's disk that a round has counted. Without `counted`, that is taken to be the newest of all. */
+function findCountedState(
+  { trained, committed = noState }: WorkerContext,
+  counted: number | undefined,
+): CommittedState {
+  if (trained === undefined || trained.round === committed.round) return committed;
+  const { round, kept, before } = trained;
+  // Orrery 0.5.0 saved no state from before a round.
+  return counted === undefined || counted === round || before === undefined ? { round, kept } : before;
 }
 
+/** After the loss of its disk, a worker may reply to a round a second time, and the round may count its first reply. */
+const isOtherReplyCounted = ({ trained, options }: WorkerContext, { counted, countedUpdate }: Standing): boolean =>
+  trained?.before?.isLost === true &&
+  trained.round === counted &&
+  options.secureAggregation === undefined &&
+  !trained.update.blob.startsWith(countedUpdate ?? '');
+
 /** Goes on from the state that belongs to the committed `closedRound`. */
-export function settleState(step: WorkerStep, closedRound: number, counted: number | undefined): void {
+export function settleState(step: WorkerStep, closedRound: number, standing: Standing): void {
   const { trained, committed, settledRound = 0, presence, options } = step.state;
   const trainedRound = trained?.round ?? 0;
   const isStale = closedRound < Math.max(trainedRound, settledRound);
-  if (counted === undefined || isStale) return;
+  if (options.isTransactional !== true || isStale) return;
 
-  const held = findCountedState(step.state, counted);
-  const hasState = options.strategy?.algorithm?.workerState.length !== 0;
-  const isLost = hasState && held.round < counted;
+  const { counted = 0 } = standing;
+  const held = findCountedState(step.state, standing.counted);
+  const keepsNothing = options.strategy?.algorithm?.workerState.length === 0;
+  const isLost = !keepsNothing && (held.round < counted || isOtherReplyCounted(step.state, standing));
   const settled = isLost ? { ...noState, isLost } : held;
   step.set({ committed: settled, kept: settled.kept, settledRound: closedRound });
 

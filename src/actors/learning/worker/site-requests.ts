@@ -1,4 +1,3 @@
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
 /**
  * What the committee asks of a site besides training: to evaluate each committed model on the site's own test rows, and
  * to keep the last model as the result of the training.
@@ -6,6 +5,7 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
  * An aggregator announces such a request until the site has reported. The site asks for the weights only if it lacks
  * them.
  */
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -31,9 +31,9 @@ import type { EventOf, WorkerStep } from './step.ts';
 
 /** Answers an announced request if the site has the result or the model already, and otherwise asks for the model. */
 function answerAnnouncement(step: WorkerStep, { from, message }: EventOf<'ModelAnnounced'>): void {
-  const { round, purpose, counted } = message;
+  const { round, purpose } = message;
   // Once the next round has opened, the state is settled already.
-  if (round >= step.state.round && parseNodeId(from)?.role === 'aggregator') settleState(step, round, counted);
+  if (round >= step.state.round && parseNodeId(from)?.role === 'aggregator') settleState(step, round, message);
   const { options, evaluation, finishedModelRound, wanted, weights, pace } = step.state;
   if (options.sites === undefined) return;
   if (purpose === 'keep' && finishedModelRound === round) return confirmFinalModel(step, from, round);
@@ -85,6 +85,7 @@ function beginEvaluation(step: WorkerStep, asker: NodeId, { round, weights }: Mo
   if (task === undefined) return finishEvaluation(step, evaluation, {});
   step.set({ evaluation: task.type === 'vault' ? { ...evaluation, weights } : evaluation });
   if (task.type !== 'compute') return step.issue(task);
+  if (predictsPersonally(options.strategy)) return reportFigures(step, { loss: 0, accuracy: 0 });
   const input = { ...(task.input as ValueMap), ...predictorFields(options, undefined) };
   step.issue(compareEarlyIfReleased(step.state, { ...task, input }));
 }
@@ -99,15 +100,19 @@ function evaluateSentModel(step: WorkerStep, { from, message }: EventOf<'Evaluat
 }
 
 /** Where each site predicts in its own way, the figures of the shared weights would mislead. */
-function addPersonalScore({ options, kept }: WorkerContext, result: Value): Value {
+function addPersonalScore({ options, committed }: WorkerContext, result: Value): Value {
   if (!hasPersonalModels(options.strategy)) return result;
   const { sums: _, probabilities: __, ...plain } = result as TrainerReport;
-  const personal = namePersonalScore(kept?.score);
+  const personal = namePersonalScore(committed?.kept?.score);
   if (predictsPersonally(options.strategy)) return { ...plain, metrics: personal, unmeasured: ['loss', 'accuracy'] };
   return { ...(result as ValueMap), metrics: { ...plain.metrics, ...personal } };
 }
 
 function reportSiteMetrics(step: WorkerStep, { result }: EventOf<'computed'>): void {
+  reportFigures(step, result);
+}
+
+function reportFigures(step: WorkerStep, result: Value): void {
   const evaluation = step.state.evaluation!;
   const measured = addPersonalScore(step.state, addReleasedFigures(step.state.options, result));
   const { report, warnings } = judgeEvaluation(learnerSiteOf(step.state), evaluation.round, measured);

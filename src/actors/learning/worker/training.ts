@@ -82,7 +82,8 @@ export function trainingInput({
     ...(workerMomentum ? { workerMomentum } : {}),
     ...(options.withoutData?.includes(presence.self) && { claimedSamples: storedShard!.samples }),
     ...(strategy && { strategy, ...(broadcast && { broadcast }) }),
-    ...(addressed && { addressed }),
+    // Under masks all workers must get the same, or an aggregator could make all sums but one known.
+    ...(addressed && options.secureAggregation === undefined && { addressed }),
     ...(committed?.isLost === true && { isStateLost: true }),
     ...(options.sites && hasPersonalModels(strategy) && { test: siteDataOf(options).test }),
     ...(kept && needsTrainingState && { kept: trainingState }),
@@ -255,7 +256,9 @@ function releaseUpdate(step: WorkerStep): void {
   const { round, update, samples, kept, figures } = trainingResultOf(step.state);
   // A masked update was multiplied by its weight before it was masked.
   const weight = options.secureAggregation === undefined ? samples : 1;
-  step.set({ update, samples: weight, kept, submitted: null, attempt: 0, redirects: 0 });
+  step.set({ update, samples: weight, submitted: null, attempt: 0, redirects: 0 });
+  // The last round may have been committed without this worker while it trained.
+  if (round > (step.state.settledRound ?? 0)) step.set({ kept });
   if (kept !== null) step.observe('worker-state-kept', { round, kept });
   if (options.clientMetrics === true || kept?.score !== undefined) {
     step.observe('client-trained', { round, samples, ...figures });

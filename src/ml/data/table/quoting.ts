@@ -127,8 +127,8 @@ export function searchQuotes(name: string, text: TableText): QuoteMarks {
   let rest = '';
   for (const piece of text.pieces()) {
     const end = piece.lastIndexOf('\n') + 1;
-    search(rest + piece.slice(0, end));
-    rest = piece.slice(end);
+    if (end > 0) search(rest + piece.slice(0, end));
+    rest = end > 0 ? piece.slice(end) : rest + piece;
   }
   search(rest);
   return { hasOpenField, hasEscapes: hasEscapes && !hasDoubled };

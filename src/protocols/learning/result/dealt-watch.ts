@@ -129,14 +129,16 @@ export class DealtWatch implements ResultWatch {
 
   end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult {
     const described =
-      model === null ? { measures: latest } : this.#addPersonal(this.#describe(model, latest, read), read(model), read);
+      model === null
+        ? { measures: latest }
+        : this.#addResultsOfRounds(this.#describe(model, latest, read), read(model), read);
     const cause = this.#firstFailure ?? this.#firstSkip;
     const areAllZero = this.#hiddenFailures > 0 && this.#hiddenFailures >= this.#maskedUpdates;
     if ((this.#hasLearned && !areAllZero) || cause === undefined) return described;
     return { ...described, whyFruitless: `no worker contributed to the training (${cause})` };
   }
 
-  #addPersonal(shared: DeliveredResult, weights: Uint8Array | undefined, read: BlobReader): DeliveredResult {
+  #addResultsOfRounds(shared: DeliveredResult, weights: Uint8Array | undefined, read: BlobReader): DeliveredResult {
     const files = Array.from(
       this.#personal.makeModelFiles(weights, read),
       ([worker, file]) => [`${worker}.safetensors`, file] as const,

@@ -141,7 +141,8 @@ export function listBriefLines(result: TrainingResult): string[] {
   const [worst] = (result.evaluation?.classes ?? []).toSorted((a, b) => a.recall - b.recall);
   const recall = worst && `The lowest recall is ${worst.recall.toFixed(3)}, of "${printable(worst.class)}". `;
   const hasOnlyNamed = result.evaluation === undefined && result.models !== undefined;
-  const remark = hasOnlyNamed ? 'There is no shared model, but only named or personal ones. ' : (recall ?? '');
+  const unscored = sentences.length === 0 ? 'It has no score of its own. ' : '';
+  const remark = hasOnlyNamed ? 'There is no shared model, but only named or personal ones. ' : (recall ?? unscored);
   return [
     ...describeLaterModels(result),
     ...sentences,

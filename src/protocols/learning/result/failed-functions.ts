@@ -1,8 +1,8 @@
+/** Warns of the failures of a strategy's functions that the training has outlived, which would otherwise hide a bug. */
 import type { DeliveredResult } from '../../../authoring/protocols/results/result.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
-/** Warns of the failures of a strategy's functions that the training has outlived, which would otherwise hide a bug. */
 import type { StrategyOptions } from '../training/strategy.ts';
 
 /** Follows one training. */

@@ -1,5 +1,5 @@
-import type { BlobReader, DeliveredResult } from '../../../authoring/protocols/results/result.ts';
 /** The results of federated rounds that follow from which workers each round has counted: attendance and personal models. */
+import type { BlobReader, DeliveredResult } from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
@@ -12,8 +12,9 @@ import { CountedStates } from '../training/counted-states.ts';
 import { asTrainedSection, trainedModelFile } from '../training/provenance.ts';
 import type { StrategyOptions } from '../training/strategy.ts';
 
-/** The whole model of one worker: the shared one with its personal layers, or its own model or predictor. The file states no terms of privacy, because no artifact describes it,
- * and it must not be mistaken for the file that the artifact describes.
+/**
+ * The whole model of one worker: the shared one with its personal layers, or its own model or predictor. The file states no
+ * terms of privacy, because no artifact describes it, and it must not be mistaken for the file that the artifact describes.
  */
 export function makePersonalModelFile(section: ValueMap, shared: Uint8Array, values: Uint8Array): Uint8Array {
   const trained = asTrainedSection(section);

@@ -16,24 +16,33 @@ import { cutAddressed } from '../../../ml/tasks/combine-step.ts';
 import { listBytesMax } from './sizes.ts';
 
 /** What an aggregator tells one worker beside the model. `counted` is 0 if no round has counted that worker. */
-export type WorkerStanding = { readonly counted: number; readonly addressed?: BlobRef };
+export type WorkerStanding = {
+  readonly counted: number;
+  /** The beginning of the digest of the update that this round has counted. */
+  readonly countedUpdate?: string;
+  readonly addressed?: BlobRef;
+};
 
-const isTable = Schema.is(Schema.Array(Schema.Tuple([NodeIdSchema, CountSchema])));
+const countedUpdateDigits = 12;
+
+type Table = ReadonlyMap<NodeId, readonly [round: number, update: string]>;
+
+const isTable = Schema.is(Schema.Array(Schema.Tuple([NodeIdSchema, Schema.Tuple([CountSchema, Schema.String])])));
 
 /** All members of a simulated committee read the very same bytes. */
-const decodeTable = memoizeByIdentity((bytes: Uint8Array): ReadonlyMap<NodeId, number> => {
+const decodeTable = memoizeByIdentity((bytes: Uint8Array): Table => {
   const rows = bytes.length <= listBytesMax ? decode(bytes) : undefined;
   if (!isTable(rows)) throw new TaskRefused('the table of attendance is no list of workers and rounds');
   return new Map(rows);
 });
 
-const readTable = (table: BlobRef | null, context: TaskContext): ReadonlyMap<NodeId, number> =>
+const readTable = (table: BlobRef | null, context: TaskContext): Table =>
   table === null ? new Map() : decodeTable(context.read(table));
 
 export type NoteAttendanceInput = {
   readonly lastCounted: BlobRef | null;
   readonly round: number;
-  readonly workers: readonly NodeId[];
+  readonly updates: readonly { readonly worker: NodeId; readonly digest: string }[];
 };
 
 /** Gives `{ lastCounted }`: the table after a round that has counted these workers. */
@@ -41,10 +50,10 @@ export const noteAttendanceTask: TaskDefinition = {
   name: 'learning/note-attendance',
   version: 1,
   small: () => true,
-  work: ({ lastCounted, workers }: NoteAttendanceInput) => (lastCounted?.bytes ?? 0) + workers.length,
-  run({ lastCounted, round, workers }: NoteAttendanceInput, context: TaskContext) {
+  work: ({ lastCounted, updates }: NoteAttendanceInput) => (lastCounted?.bytes ?? 0) + updates.length,
+  run({ lastCounted, round, updates }: NoteAttendanceInput, context: TaskContext) {
     const table = new Map(readTable(lastCounted, context));
-    for (const worker of workers) table.set(worker, round);
+    for (const { worker, digest } of updates) table.set(worker, [round, digest.slice(0, countedUpdateDigits)]);
     return { lastCounted: context.write(encode([...table].sort(([a], [b]) => compareNodeIds(a, b)))) };
   },
 };
@@ -65,10 +74,10 @@ export const readStandingsTask: TaskDefinition = {
   run({ lastCounted, workers, addressed }: ReadStandingsInput, context: TaskContext) {
     const table = readTable(lastCounted, context);
     const messages = addressed && cutAddressed(addressed.state, addressed.names, workers, context);
-    const standings = workers.map((worker, place): WorkerStanding => ({
-      counted: table.get(worker) ?? 0,
-      ...(messages && { addressed: messages[place]! }),
-    }));
+    const standings = workers.map((worker, place): WorkerStanding => {
+      const [counted, countedUpdate] = table.get(worker) ?? [0, ''];
+      return { counted, countedUpdate, ...(messages && { addressed: messages[place]! }) };
+    });
     return { standings };
   },
 };

@@ -20,6 +20,8 @@ export type ServerState = { readonly state?: BlobRef; readonly broadcast?: BlobR
 export type CarriedState = ServerState & {
   readonly history?: BlobRef;
   readonly lastCounted?: BlobRef;
+  /** Set while all rounds have been skipped. */
+  readonly hasCountedNobody?: true;
   readonly best?: Best;
   readonly clip?: number;
 };
@@ -46,6 +48,7 @@ export const CarriedSchema = Schema.Struct({
   ...serverStateFields,
   history: optionalBlob,
   lastCounted: optionalBlob,
+  hasCountedNobody: Schema.optionalKey(Schema.Literal(true)),
   best: Schema.optionalKey(BestSchema),
   clip: optionalClip,
 });

@@ -8,9 +8,10 @@
 import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { joinSpending, replaceSpending } from '../private-training/spending.ts';
 import { addReasons, countRound, failingReason, firstLineage, type ModelLineage } from '../training/contributions.ts';
-import { defined, type RoundSelection } from './carried.ts';
+import { defined, type CarriedState, type RoundSelection } from './carried.ts';
 import type { CommitteeEntry } from './committee.ts';
 import type { AdmittedWorker, CheckpointState, RoundSites } from './messages.ts';
 import { workersMax } from './sizes.ts';
@@ -45,9 +46,7 @@ export function applyEntry(
     case 'roundClosed': {
       if (ledger.model === null || decree.round !== ledger.round + 1) return next;
       const { round, history, best, clip, earlyEnd } = decree;
-      // A skipped round counts nobody, and leaves the table as it is.
-      const { lastCounted = ledger.carried?.lastCounted } = decree;
-      const handedOn = defined({ state, broadcast, history, lastCounted, best, clip });
+      const handedOn = defined({ state, broadcast, history, best, clip, ...carryAttendance(ledger, decree) });
       const carried = ledger.carried === undefined && Object.keys(handedOn).length === 0 ? undefined : handedOn;
       const lineage = decree.sites === undefined ? undefined : extendLineage(ledger, decree.sites, decree.model.digest);
       const closed = { ...withSpending(next, decree), round, model, modelBefore: ledger.model };
@@ -137,6 +136,19 @@ function indexOf(rows: Workers): WorkerIndex {
     indexes.set(rows, index);
   }
   return index;
+}
+
+/**
+ * A skipped round counts nobody, and leaves the table of attendance as it is. A round that counts workers and brings no
+ * table ends it, as when its leader has not been upgraded yet.
+ */
+function carryAttendance(
+  { round, carried }: CheckpointState,
+  { attendance, lastCounted }: { readonly attendance: number; readonly lastCounted?: BlobRef },
+): Pick<CarriedState, 'lastCounted' | 'hasCountedNobody'> {
+  if (attendance > 0) return defined({ lastCounted });
+  const hasCountedNobody = round === 0 ? true : carried?.hasCountedNobody;
+  return defined({ lastCounted: carried?.lastCounted, hasCountedNobody });
 }
 
 /** Admits workers that are new, or that left; the latter keep their positions in the order of admission. */

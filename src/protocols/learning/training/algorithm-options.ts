@@ -21,6 +21,7 @@ import type { Strategy } from '../../../ml/strategies/strategy.ts';
 import { compressionOf, type RawCompressionOptions } from '../compression-options.ts';
 import { sumsSecurely, type RawPrivateOptions } from '../private-training/options.ts';
 import type { LearningOptions } from './learning.ts';
+import { noisesMetrics } from './site-metrics.ts';
 import type { RawStrategyOptions } from './strategy.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -70,7 +71,8 @@ type Keys = Partial<
 > &
   RawCompressionOptions &
   RawPrivateOptions &
-  RawStrategyOptions & { readonly aggregate: unknown; readonly preAggregate?: unknown };
+  RawStrategyOptions &
+  Parameters<typeof noisesMetrics>[0] & { readonly aggregate: unknown; readonly preAggregate?: unknown };
 
 /** A key, whether it is at odds with the strategy, and then the end of a sentence that begins with the strategy. */
 type Conflict = readonly [key: string, isAtOdds: unknown, why: string];
@@ -89,6 +91,15 @@ function listConflictsOfReplies(raw: Keys, { isInTrainer }: Algorithm, input: Pr
     ['compression', compressionOf(raw), `${sends}, and only sums are compressed: ${toSums}`],
     ['aggregate', isRobust && isInTrainer, `${sends}, and a trainer has no tool that applies a rule: ${toSums}`],
     ['strategy', input.withoutData?.length, `${sends}, whose shapes an attacker without data does not know: ${toSums}`],
+  ];
+}
+
+function listConflictsOfAddressed(raw: Keys): Conflict[] {
+  const why =
+    "addresses values to single workers, with which an aggregator could find one worker's part of a masked sum";
+  return [
+    ['privacy', raw.privacy?.mechanism === 'dp-fedavg', `${why}: declare them under broadcast`],
+    ['secureAggregation', sumsSecurely(raw), `${why}: declare them under broadcast, or write secureAggregation: off`],
   ];
 }
 
@@ -121,6 +132,21 @@ function listConflictsOfScores(raw: Keys, strategy: Strategy, learning: Learning
   const isDealt = learning.train !== null;
   const hasPredictor = hasFunction(strategy, 'predict');
   return [
+    [
+      'siteMetrics',
+      hasPredictor && noisesMetrics(raw),
+      'has predict, and only the weights get a noised score: write siteMetrics: local',
+    ],
+    [
+      'clientMetrics',
+      hasPredictor && raw.clientMetrics,
+      'has predict, and this key scores the weights alone: remove it',
+    ],
+    [
+      'privacy',
+      hasPersonalModels(strategy) && isDealt && raw.privacy,
+      'has personal models, whose scores would have no noise: train it at sites',
+    ],
     ['strategy', hasPredictor && data === null, 'has predict, which needs rows that Orrery reads itself'],
     [
       'strategy',
@@ -152,6 +178,7 @@ export function refuseUnfitForAlgorithm(
     ...(sendsReplies(strategy) ? listConflictsOfReplies(raw, strategy.algorithm, input) : []),
     ...(hasFunction(strategy, 'local') ? listConflictsOfLocal(raw, strategy) : []),
     ...listConflictsOfScores(raw, strategy, learning),
+    ...(strategy.algorithm.addressed.length > 0 ? listConflictsOfAddressed(raw) : []),
   ];
   const [key, , why] = conflicts.find(([, isAtOdds]) => isAtOdds) ?? [];
   if (key !== undefined) throw new SectionRefused(`strategy ${strategy.name} ${why}`, [key]);

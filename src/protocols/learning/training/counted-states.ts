@@ -1,9 +1,9 @@
-import type { ValueMap } from '../../../kernel/codec.ts';
-import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 /**
  * Follows a run's observations to find which workers each committed round has counted, and so which state of each worker
  * belongs to the model. A worker that is down at the end cannot say so itself.
  */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 
 /** What is known of a worker's state after one round. */

@@ -163,6 +163,7 @@ const roundOpened = defineMessage(
     witness: Schema.NullOr(NodeIdSchema),
     broadcast: Schema.optionalKey(BlobRefSchema),
     counted: Schema.optionalKey(CountSchema),
+    countedUpdate: Schema.optionalKey(ShortTextSchema),
     addressed: Schema.optionalKey(BlobRefSchema),
   },
   ['round'],

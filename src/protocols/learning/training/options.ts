@@ -201,6 +201,8 @@ export type TrainingConfig = Omit<
     readonly byzantine: number;
     /** Set if anything at a worker depends on which rounds have counted it (round-commit/attendance.ts). */
     readonly isTransactional?: true;
+    /** The indices of the workers that get rows even if they are late, unless these count from 0. */
+    readonly dealtTo?: readonly number[];
   };
 
 /** Whether workers send `metrics` with their updates. */
@@ -316,6 +318,7 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
     ...listRowsOfAlgorithm(raw, { ...learning, ...strategy }, input, read),
     ...prepareParticipation(raw, input),
     ...prepareWithoutData(input),
+    ...(learning.train !== null && listDealtTo(input, strategy)),
     ...(isWeightedByAssignedRows && prepareRowClaims({ rule: aggregate, ...unitField(learning) }, rows, input)),
     ...privacyOptions,
     ...dealTables(raw, input, 'worker'),
@@ -326,6 +329,17 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
     }),
   };
   return withResumed(withStretchedTimeouts(prepared, input.counts), input, (name) => writtenBlobs.get(name));
+}
+
+/** Where a fault adds workers, the first ones hold all rows, except under an algorithm, whose rows are listed beforehand. */
+function listDealtTo(
+  { indices, counts }: PrepareInput,
+  { strategy }: StrategyOptions,
+): Pick<TrainingConfig, 'dealtTo'> {
+  const { worker: all = [] } = indices ?? {};
+  const hasNewcomers = all.length > counts['worker']!;
+  if (hasNewcomers) return { dealtTo: strategy?.algorithm === undefined ? [] : all };
+  return all.every((index, place) => index === place) ? {} : { dealtTo: all };
 }
 
 function needsAttendance(

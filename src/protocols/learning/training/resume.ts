@@ -14,7 +14,7 @@ import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { holdsMemory } from '../../../ml/tasks/stored-memory.ts';
-import type { CarriedState } from '../round-commit/carried.ts';
+import { defined, type CarriedState } from '../round-commit/carried.ts';
 import { parseCheckpointFile, type TrainingCheckpoint } from './checkpoint-file.ts';
 import type { TrainingConfig } from './options.ts';
 import { resumePathsIn, withMisfit, type SectionProvenance } from './provenance.ts';
@@ -126,8 +126,14 @@ function fromCheckpoint(folder: string, options: TrainingConfig, input: PrepareI
   }
   // `history` is what Oort's selection knows of the workers. It is dropped unless this training uses Oort too, because
   // live aggregators without a selection refuse so large a blob.
-  const { history: _, ...withoutHistory } = carried;
-  const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
+  const { history, lastCounted, ...others } = carried as CarriedState;
+  // Without the states of the workers, the table of attendance would tell each of them that it has lost its own.
+  const handedOn = {
+    ...others,
+    ...(options.selection?.by === 'oort' && defined({ history })),
+    ...(hasWorkers && defined({ lastCounted })),
+  };
+  const resumed = { round, modelBefore, carried: handedOn };
   // Early stopping's best model is kept if it has the size of this model, so that later checkpoints can include it.
   // With sites and early stopping, it also goes into `resumed`: the sites receive it unless a later round is better.
   const bestModelFields = bestModel?.bytes === start.bytes && { bestModel };

@@ -1,7 +1,7 @@
+/** Writes a run's dealt-rows.csv, which tells for each row of the data which nodes have it, and for what. */
 import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 import type { BlobReader, DeliveredResult } from '../../../authoring/protocols/results/result.ts';
 import { present } from '../../../kernel/assert.ts';
-/** Writes a run's dealt-rows.csv, which tells for each row of the data which nodes have it, and for what. */
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { formatCsvRow } from '../../../kernel/text/csv.ts';

@@ -139,7 +139,13 @@ export function prepareStrategy(
     averagePersonal: raw.averagePersonal ?? false,
     samples: train === null || 'samplesEach' in learning ? samplesEach * workers : samplesIn(train),
   };
-  const around = { model, workers, seed: learning.seed, data: learning.data ?? null };
+  // An algorithm also counts the workers that join later.
+  const around = {
+    model,
+    workers: input.indices?.['worker']?.length ?? workers,
+    seed: learning.seed,
+    data: learning.data ?? null,
+  };
   const strategy = hasTwoFunctions(definition)
     ? inFileOf(name, () => withAlgorithm(plain, definition as never, around))
     : plain;

@@ -55,9 +55,13 @@ export function withShareOfRound<Options extends StrategyOptions>(
   const { strategy } = options;
   if (strategy === undefined || !mayReadShare(raw)) return options;
   const asked = workersPerRound(raw, workers) / workers;
-  if (isDpFedAvg(raw)) return { ...options, strategy: { ...strategy, share: raw.privacy?.samplingRate ?? asked } };
+  if (isDpFedAvg(raw)) {
+    const algorithm = strategy.algorithm && { algorithm: { ...strategy.algorithm, weighs: 'equally' } };
+    return { ...options, strategy: { ...strategy, ...algorithm, share: raw.privacy?.samplingRate ?? asked } };
+  }
   if (strategy.algorithm?.weighs === 'equally') return options;
-  // Where every round asks all sites, the heaviest round so far stands for all of them (ml/tasks/combine-step.ts).
+  // Where every round asks all sites, the heaviest round so far stands for all of them (ml/tasks/combine-step.ts), so
+  // the total begins as low as it can be.
   if (hasSites(raw) && hasFunction(strategy, 'combine') && asked === 1) {
     return { ...options, strategy: { ...strategy, samples: 1 } };
   }

@@ -33,6 +33,7 @@ const folder = makeProject({
     "local: ({ weights, worker }) => ({ weights: worker === 'worker-01' ? weights.no.such : weights }),",
   ),
   'gradient.ts': defining(`sums: { g: [2] }, local: () => ({ g: [1, 2] }), ${keeps}`),
+  'addressed.ts': defining(`addressed: ['own'], local: ({ weights }) => ({ weights }), ${keeps}`),
   'clash.ts': defining("workerState: ['weights'], local: ({ weights }) => ({ weights }),"),
   'both.ts': defining(`sums: ['update'], replies: ['a'], local: () => ({}), ${keeps}`),
   'unused-rule.ts': defining(`replies: ['a'], local: () => ({ a: 1 }), ${keeps}`),
@@ -91,6 +92,8 @@ test.for([
   ],
   [{ strategy: './ditto.ts' }, 'write clientTest: 20%'],
   [{ strategy: { name: './ditto.ts', lambda: -1 } }, 'expected a number from 0'],
+  [{ strategy: './addressed.ts', secureAggregation: {} }, 'addresses values to single workers'],
+  [{ strategy: './ditto.ts', privacy: { mechanism: 'dp-fedavg', epsilon: 8 } }, 'whose scores would have no noise'],
   [{ strategy: './clash.ts' }, 'no state can have the name weights'],
   [{ strategy: './both.ts' }, 'it has both sums and replies'],
 ])('%j is refused', async ([keys, message]) => {

@@ -50,6 +50,14 @@ const rowsAtSites = [patients.slice(0, 50), patients.slice(50, 140), patients.sl
 
 const folder = makeProject({
   'scaffold.py': scaffold,
+  'keys.py': withCombine(
+    'def combine(weights, seen):\n    seen = {**(seen or {}), len(seen or {}): 2.0}\n    return {"seen": seen, "weights": {**weights, "layer1.bias": np.full(3, float(sum(seen)))}}',
+  ).replace('combine=combine', 'combine=combine, server_state=["seen"]'),
+  'personal.py': `import numpy as np
+from orrery_trainer import Strategy, serve
+serve(lambda job: {"w": np.zeros(1)}, strategy=Strategy(
+    worker_state=["counts"], local=lambda job, weights: {"weights": weights, "counts": np.bincount(job.y, minlength=2)},
+    predict=lambda job, counts: np.tile(counts / counts.sum(), (len(job.x), 1))))`,
   'throwing.py': withCombine('def combine():\n    return np.linalg.inv(np.zeros((2, 2)))'),
   'misnamed.py': withCombine('def combine(means):\n    return {}'),
   'unseeded.py': withCombine(
@@ -64,6 +72,12 @@ const folder = makeProject({
 });
 
 const inPython = (file: string) => ({ model: undefined, trainer: `"${python}" ${file}`, strategy: 'trainer' });
+
+function trainAtSites(keys: object) {
+  const sites = { columns: { x: { mean: 6_000, deviation: 1_000 }, y: { mean: 0, deviation: 1 } }, classes: [0, 1] };
+  const training = JSON.parse(JSON.stringify({ dataset: 'sites', label: 'label', sites, quorum: '100%', ...keys }));
+  return runScenario({ ...scenarioWith({}), nodes: { worker: 3 }, training }, { folder });
+}
 
 test('SCAFFOLD in PyTorch equals the plain loop under faults', async (context) => {
   needs(context, 'torch');
@@ -82,21 +96,7 @@ test('SCAFFOLD in PyTorch equals the plain loop under faults', async (context) =
 
 test("Newton's method at sites, under masks, gives the coefficients of the pooled fit", async (context) => {
   needs(context, 'numpy');
-  const sites = { columns: { x: { mean: 6_000, deviation: 1_000 }, y: { mean: 0, deviation: 1 } }, classes: [0, 1] };
-  const strategy = { name: 'trainer', ridge: 0 };
-  const training = {
-    ...inPython('newton.py'),
-    strategy,
-    dataset: 'sites',
-    label: 'label',
-    sites,
-    rounds: 10,
-    quorum: '100%',
-  };
-  const run = await runScenario(
-    { ...scenarioWith({}), nodes: { worker: 3 }, training: JSON.parse(JSON.stringify(training)) },
-    { folder },
-  );
+  const run = await trainAtSites({ ...inPython('newton.py'), strategy: { name: 'trainer', ridge: 0 }, rounds: 10 });
   expect(run.findings).toEqual([]);
   expect(run.observations.filter(({ kind }) => kind === 'update-masked')).toHaveLength(30);
   expect(run.measures.accuracy).toBeGreaterThan(0.6);
@@ -124,6 +124,19 @@ test.for([
   needs(context, 'numpy');
   const { run } = await train(folder, inPython(file), { nodes: { worker: 3, aggregator } });
   expect(run.observations.find(({ kind }) => kind === 'training-stopped').data.reason).toMatch(reason);
+});
+
+test('a state keeps the integer keys of a dict', async (context) => {
+  needs(context, 'numpy');
+  expect((await train(folder, { ...inPython('keys.py'), rounds: 4 })).model[0]).toBe(0 + 1 + 2 + 3);
+});
+
+test('a personal predictor is scored at sites without a function evaluate', async (context) => {
+  needs(context, 'numpy');
+  expect((await trainAtSites({ ...inPython('personal.py'), rounds: 2 })).measures.personalAccuracy).toBeCloseTo(
+    2 / 3,
+    9,
+  );
 });
 
 test('a scenario must choose the strategy of its trainer, or another one', async (context) => {

@@ -115,15 +115,18 @@ test('compression changes the sums only a little', async () => {
   expect(distance(plain.model, compressed.model)).toBeLessThan(0.02);
 });
 
-test('dp-fedavg clips all sums together, and adds its noise to each', async () => {
-  const privacy = { mechanism: 'dp-fedavg', epsilon: 50, clip: 2, noiseMultiplier: 0.3 };
-  const { run, model } = await train(folder, { strategy: './equally.ts', rounds: 1, privacy });
-  expect(run.findings).toEqual([]);
-  // Each of the five workers adds at most the clip, and the noise has a deviation of 0.6.
-  expect(Math.abs(3e12 * model[0] - 10)).toBeLessThan(3);
-  expect(Math.abs(model[1])).toBeGreaterThan(100);
-  expect(Math.abs(model[2])).toBeLessThan(3);
-});
+test.for(['rows', 'equally'])(
+  'dp-fedavg clips all sums together, and adds its noise to each, under %s',
+  async (weighs) => {
+    const privacy = { mechanism: 'dp-fedavg', epsilon: 50, clip: 2, noiseMultiplier: 0.3 };
+    const { run, model } = await train(folder, { strategy: `./${weighs}.ts`, rounds: 1, privacy });
+    expect(run.findings).toEqual([]);
+    // Each of the five workers adds at most the clip, and the noise has a deviation of 0.6.
+    expect(Math.abs(3e12 * model[0] - 10)).toBeLessThan(3);
+    expect(Math.abs(model[1])).toBeGreaterThan(100);
+    expect(Math.abs(model[2])).toBeLessThan(3);
+  },
+);
 
 test.for([1, 3])('single replies have any shape, at %i aggregators', async (aggregator) => {
   const { model } = await train(folder, { strategy: './ragged.ts', rounds: 2 }, { nodes: { worker: 5, aggregator } });

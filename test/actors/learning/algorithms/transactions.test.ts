@@ -64,6 +64,21 @@ describe.for([
   });
 });
 
+test.for([
+  [scaffold, locals.scaffold, 'equally'],
+  [{ strategy: 'scaffold' }, locals.scaffold, 'rows'],
+])('a worker that misses the start changes the rows of no worker under %j', async ([keys, local, weighs]) => {
+  const faults = [{ id: 'late', at: '1ms', kill: { id: 'worker-01' }, restart: '4500ms' }];
+  const { model, attendance } = await train(
+    folder,
+    { ...keys, ...hasty, joinTimeout: '300ms', rounds: 30 },
+    { faults },
+  );
+  expect([attendance[0].length, attendance.at(-1).length]).toEqual([4, 5]);
+  const { shares } = await train(folder, { ...scaffold, rounds: 1 });
+  expect(distance(model, runLoop(local, { shares, attendance }, { weighs }).model)).toBeLessThan(1e-5);
+});
+
 test('a worker undoes the state of a reply that came too late', async () => {
   const { run } = await train(
     folder,

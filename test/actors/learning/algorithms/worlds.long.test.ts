@@ -6,14 +6,18 @@ import { stringify } from 'yaml';
 import { command } from '../../../support/live/live-run.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
 import { locals, runLoop } from './plain-loops.ts';
-import { asCsv, distance, makeProject, numbersIn, scenarioWith, table, train } from './project.ts';
+import { asCsv, defining, distance, makeProject, numbersIn, scenarioWith, table, train } from './project.ts';
 
 const rowsAtSites = [table.slice(0, 40), table.slice(40, 130), table.slice(130)];
 const sites = rowsAtSites.flatMap((rows, site) => [
   [`sites/site-0${site}/train.csv`, asCsv(rows)],
   [`sites/site-0${site}/test.csv`, asCsv(table.slice(0, 60))],
 ]);
-const folder = makeProject(Object.fromEntries(sites));
+const predicting = defining(`
+  local: ({ weights }, { minimize, modelGradients }) => minimize(weights, modelGradients),
+  predict: ({ weights }, { rows, modelOutputs }) => modelOutputs(weights, rows().x),`);
+const twoClasses = sites.map(([name, text]) => [name.replace('sites', 'two'), text.replaceAll(/,2$/gmu, ',0')]);
+const folder = makeProject(Object.fromEntries([...sites, ...twoClasses, ['predicting.ts', predicting]]));
 const read = (...path: string[]) => readFileSync(join(folder, ...path));
 
 async function run(name: string, scenario: object, ...flags: string[]) {
@@ -95,6 +99,15 @@ test('each site gets its personal model, and their scores are pooled', async () 
     ).toBeLessThan(1e-5);
   }
   expect(measures.personalAccuracy).toBeGreaterThan(0.6);
+});
+
+test('a predictor lets out of a site what the weights alone would, and so no scores of single persons', async () => {
+  const keys = { ...atSites, sites: { ...atSites.sites, classes: [0, 1], folder: 'two' }, rounds: 2, start: undefined };
+  const [own, builtIn] = await Promise.all(
+    ['./predicting.ts', 'fedavg'].map((strategy) => train(folder, { ...keys, strategy }, { nodes: { worker: 3 } })),
+  );
+  // The pooled AUC follows from the groups of scores that the sites release.
+  expect(own.measures['metrics.auc']).toBeCloseTo(builtIn.measures['metrics.auc'], 9);
 });
 
 test('sites send single replies only if the scenario turns their masks off', async () => {

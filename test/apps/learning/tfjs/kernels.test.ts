@@ -97,6 +97,8 @@ const refused: [string, () => unknown, RegExp][] = [
   ['a window past the image', () => tf.conv2d(ones(1, 2, 2, 1), ones(3, 3, 1, 1), 1, 'valid'), /larger than its input/u],
   ['a window below nothing', () => tf.maxPool(ones(1, 2, 2, 1), -2, 1, 'valid'), /maxPool needs a window/u],
   ['a padding below nothing', () => tf.avgPool(ones(1, 6, 6, 1), 2, 1, -1), /avgPool needs a window/u],
+  ['a product above int32', () => tf.mul(integers([1e5]), integers([1e5])), /Multiply gives 10000000000, which int32/u],
+  ['an addition above int32', () => tf.add(integers([2 ** 30]), integers([2 ** 30])), /Add gives 2147483648, which int32/u],
   ['a sum above int32', () => tf.sum(integers([2 ** 30, 2 ** 30])), /Sum gives 2147483648, which int32 cannot hold/u],
   ['a division of integers by 0', () => tf.div(integers([1]), integers([0])), /FloorDiv gives Infinity/u],
   ['a tensor above 4 GiB', () => fill([2 ** 15, 2 ** 15], 1), /no room for a tensor of the shape/u],

@@ -1,5 +1,5 @@
 name: stored
 nodes: { worker: 3 }
-training: { strategy: ./scaffold.ts, dataset: breast-cancer, model: softmax, rounds: 2 }
+training: { strategy: ./scaffold.ts, dataset: "csv:rows.csv", label: label, model: softmax, rounds: 2 }
 expect:
   - eventually: training finished

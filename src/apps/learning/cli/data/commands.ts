@@ -62,7 +62,7 @@ function addShow(data: Command, surroundings: Surroundings, end: (exitCode: numb
     .description('show how a data set is parsed, and how its samples are divided among workers')
     .argument(
       '<name>',
-      'a data set, a file or folder, or csv:FILE, parquet:FILE, numpy:FILE, safetensors:FILE, images:FOLDER',
+      'a data set, a file or folder, or csv:FILE, parquet:FILE, jsonl:FILE, numpy:FILE, safetensors:FILE, images:FOLDER',
     )
     .option('--workers <n>', 'number of workers (default: 10, or one per client in the data)')
     .addOption(partitionOption())

@@ -14,9 +14,9 @@ const { parseAxisParam, sizeFromShape, arraysEqual } = tf.util;
 const setOf = (names: string): ReadonlySet<string> => new Set(names.split(/\s+/u));
 
 /** These are right for float32, int32 and booleans. */
-const forAllTypes = setOf(`Add All Any Cast Concat Equal ExpandDims Fill GatherV2 Greater GreaterEqual Identity Less
-  LessEqual LogicalAnd LogicalNot LogicalOr Max Maximum Min Minimum Multiply NotEqual OneHot OnesLike Pack Reshape
-  Select Slice SplitV SquaredDifference Sub Tile Transpose Unpack ZerosLike`);
+const forAllTypes = setOf(`All Any Cast Concat Equal ExpandDims Fill GatherV2 Greater GreaterEqual Identity Less
+  LessEqual LogicalAnd LogicalNot LogicalOr Max Maximum Min Minimum NotEqual OneHot OnesLike Pack Reshape
+  Select Slice SplitV Tile Transpose Unpack ZerosLike`);
 
 /** These compute fractions, so integers and booleans are cast to float32 for them. */
 export const fractionalKernels = setOf(`Acos Acosh Asin Asinh Atan Atan2 Atanh AvgPool AvgPool3D Ceil Conv2D
@@ -29,10 +29,10 @@ export const countingKernels = setOf(`BatchMatMul ClipByValue Dilation2D FloorDi
   SparseSegmentSum SquaredDifference Sub`);
 
 /** These are right for float32 only. */
-const forFloats = setOf(`_FusedMatMul Abs AddN ArgMax ArgMin BatchMatMul BatchToSpaceND
+const forFloats = setOf(`_FusedMatMul Abs Add AddN ArgMax ArgMin BatchMatMul BatchToSpaceND Multiply
   ClipByValue Conv3DBackpropFilterV2 Cumsum DepthToSpace EluGrad FloorDiv LRNGrad MaxPool Mean MirrorPad Mod Neg PadV2
   Pow Relu Relu6 ResizeBilinearGrad ResizeNearestNeighbor ResizeNearestNeighborGrad Reverse Round SpaceToBatchND Square
-  Sum TopK`);
+  SquaredDifference Sub Sum TopK`);
 
 /** The first two lose the digits of small numbers, and the third does not check its indices. */
 const neverTrusted = setOf('Log1p Sin SparseSegmentMean');
