@@ -5,9 +5,9 @@ import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { consentDateFileName } from '../kernel/consent-date.ts';
 import { limits } from '../kernel/limits.ts';
-import { programFileName } from '../kernel/user-code/programs.ts';
+import { isProgramFile } from '../kernel/user-code/programs.ts';
 import { IgnoreRules } from '../platform/ignored-files.ts';
-import { AnswersInFolder, openingKey } from '../platform/subprocesses/kept-answers.ts';
+import { AnswersInFolder } from '../platform/subprocesses/kept-answers.ts';
 import { findOrigin } from '../scenario/data/data-files.ts';
 import { dataSourceOf, isModel, isPublishedFile } from '../scenario/data/data-sources.ts';
 import { withRolesSeenFrom } from '../scenario/load.ts';
@@ -17,7 +17,7 @@ import { copiesOfPrograms } from '../scenario/programs/stored-programs.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { copiesOfRoles } from '../scenario/roles/stored-roles.ts';
-import { programOf } from '../scenario/subprocesses/programs.ts';
+import { openingKeyOf, programOf } from '../scenario/subprocesses/programs.ts';
 import { toYaml } from '../scenario/write.ts';
 import { recordingName } from '../simulator/playback/recording.ts';
 import type { RunFolder } from './folder.ts';
@@ -67,16 +67,17 @@ export function keepInputs(
   );
   const programs = copiesOfPrograms(roleFiles, folder.path);
   for (const { name, bytes } of [...roles.files, ...programs.files]) folder.writeInput(name, bytes);
-  const opening = programOf(files)?.opening;
-  if (opening !== undefined) {
+  const first = programOf(files);
+  for (const { opening, name } of first === undefined ? [] : [first, ...(first.further ?? [])]) {
+    if (opening === undefined) continue;
     const answers = new AnswersInFolder(folder.writtenPath);
-    answers.set(openingKey, opening.reply);
+    answers.set(openingKeyOf(name), opening.reply);
     answers.log(opening.output);
   }
   // Published data files are not copied, since they can be downloaded again. Nor are language models, which the trace
   // names by digest.
   const own = [...files]
-    .filter(([name]) => name !== recordingName && name !== programFileName && name !== consentDateFileName)
+    .filter(([name]) => name !== recordingName && !isProgramFile(name) && name !== consentDateFileName)
     .filter(([name]) => !isPublishedFile(name) && !isModel(name));
   const isSmall = own.reduce((sum, [, bytes]) => sum + bytes.length, 0) <= limits.storedDataBytesMax;
   // The originals may be personal data that git ignores.

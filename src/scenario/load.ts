@@ -14,7 +14,7 @@ import { consentDateFileName, consentDateIn } from '../kernel/consent-date.ts';
 import { limits } from '../kernel/limits.ts';
 import { decodeText } from '../kernel/text/text-encoding.ts';
 import { isModulePath, type OwnModule } from '../kernel/user-code/modules.ts';
-import { programFileName } from '../kernel/user-code/programs.ts';
+import { isProgramFile } from '../kernel/user-code/programs.ts';
 import { recordingName } from '../simulator/playback/recording.ts';
 import { takeConsentDate } from './consent-date.ts';
 import { isPublishedFile, isShipped } from './data/data-sources.ts';
@@ -567,7 +567,7 @@ export function withRolesSeenFrom(
   const { recording, dataFolder, programFolder } = scenario;
   const consentDate = consentDateIn(files);
   const ownFiles = [...files.keys()]
-    .filter((name) => name !== recordingName && name !== programFileName && name !== consentDateFileName)
+    .filter((name) => name !== recordingName && !isProgramFile(name) && name !== consentDateFileName)
     .filter((name) => !isPublishedFile(name) && !isShipped(name));
   return {
     ...scenario,
@@ -577,7 +577,7 @@ export function withRolesSeenFrom(
     ...(consentDate !== undefined && { consentDate }),
     ...(recording === undefined ? {} : { recording: relativeToFolder(recording) }),
     ...(dataFolder === undefined && ownFiles.length === 0 ? {} : { dataFolder: relativeToFolder(dataFolder ?? '.') }),
-    ...(programFolder === undefined && !files.has(programFileName)
+    ...(programFolder === undefined && ![...files.keys()].some(isProgramFile)
       ? {}
       : { programFolder: relativeToFolder(programFolder ?? '.') }),
   };

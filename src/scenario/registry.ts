@@ -489,6 +489,19 @@ export function measuresUnder({ measures }: Registry, faults: readonly Fault[]):
   return [...measures.values()].filter(({ needsFault }) => needsFault === undefined || isInjected(needsFault));
 }
 
+/** The key `nodes` of a scenario, with one node of each role that it leaves out and that its other nodes imply. */
+export function withImpliedNodes<Count>(
+  written: Readonly<Record<string, Count>>,
+  { sections, own }: Registry,
+): Record<string, Count | 1> {
+  const implied = [...sections.values()].flatMap(({ impliedNodes }) =>
+    impliedNodes && Object.hasOwn(written, impliedNodes.beside) && !own.has(impliedNodes.beside)
+      ? impliedNodes.roles
+      : [],
+  );
+  return { ...Object.fromEntries(implied.map((role) => [role, 1] as const)), ...written };
+}
+
 /** The part of a registry that the named roles contribute, which is a scenario's vocabulary. */
 export function vocabularyOf(registry: Registry, roleNames: Iterable<string>): Registry {
   const wantedRoles = new Set([...roleNames, ...(registry.stewardship?.roles ?? [])]);

@@ -36,7 +36,15 @@ import { withProgramTexts, withBuiltInServerRoles } from './programs/program-wor
 import { resolveExpectations } from './properties/expectations.ts';
 import { modelFilesOf, resolveLinearizable } from './properties/linearizable.ts';
 import { checkDatagrams, checkOutcomes } from './protocol-checks.ts';
-import { dataFolderKey, isVaryingSeed, listSeedKeys, vocabularyOf, youngerKey, type Registry } from './registry.ts';
+import {
+  dataFolderKey,
+  isVaryingSeed,
+  listSeedKeys,
+  vocabularyOf,
+  withImpliedNodes,
+  youngerKey,
+  type Registry,
+} from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import { isLiveWorld, type ResolvedScenario, type WarmStart } from './resolved.ts';
 import { codeFiles, versionFilesIn, withOptionsOfVersions, wrongWithVersion } from './roles/role-versions.ts';
@@ -227,7 +235,8 @@ class Resolver {
     const calls = resolveCalls(words, this.#registry, { faults, expect, virtualTimeMaxUs }, context);
     const properties = (this.#registry.propertyFiles ?? []).map(({ path }) => path);
     const attacks = Object.values(words.wrap ?? {}).flatMap((entries) => [entries].flat().flatMap(({ as }) => as));
-    const modules = [...modelFilesOf(judged), ...generatorsOf(calls), ...properties, ...attacks];
+    const submitted = this.#registry.stewardship?.simulation?.queue?.listSubmittedModules(calls, vocabulary) ?? [];
+    const modules = [...modelFilesOf(judged), ...generatorsOf(calls), ...properties, ...attacks, ...submitted];
     const wrapContext = { ...context, key: context.startKey, seed: warm?.seed ?? seed, notes: this.#notes };
     const scenario: ResolvedScenario = {
       name: words.name,
@@ -300,7 +309,7 @@ class Resolver {
   #cast(words: ScenarioWords & Record<string, unknown>): CastInUse {
     const written = {
       ...this.#roleOfStranger(),
-      ...this.#nodes({ ...this.#impliedNodes(words.nodes), ...words.nodes }),
+      ...this.#nodes(withImpliedNodes(words.nodes, this.#registry)),
     };
     const { inRun, deployed, notes } = castStandIns(words, written, this.#registry, this.#report);
     const isRun = this.#options.isDeployed !== true && this.#options.isUnjudged !== true;
@@ -315,16 +324,6 @@ class Resolver {
   #idsOf(nodes: ResolvedScenario['nodes']): ResolveContext['nodes'] {
     const present = Object.keys(nodes).filter((role) => nodes[role]!.length > 0 || role === this.#options.strangerRole);
     return new Map(present.map((role) => [role, nodes[role]!.map((index) => makeNodeId(role, index))]));
-  }
-
-  #impliedNodes(written: ScenarioWords['nodes']): ScenarioWords['nodes'] {
-    const { sections, own } = this.#registry;
-    const implied = [...sections.values()].flatMap(({ impliedNodes }) =>
-      impliedNodes && Object.hasOwn(written, impliedNodes.beside) && !own.has(impliedNodes.beside)
-        ? impliedNodes.roles
-        : [],
-    );
-    return Object.fromEntries(implied.map((role) => [role, 1]));
   }
 
   #roleOfStranger(): ResolvedScenario['nodes'] {

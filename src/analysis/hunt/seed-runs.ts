@@ -5,7 +5,7 @@
  * A run is written to the ledger as soon as it ends, so a stopped hunt resumes where it left off. The outcome does not
  * depend on the order of execution or the number of processes.
  */
-import { programFileName } from '../../kernel/user-code/programs.ts';
+import { isProgramFile } from '../../kernel/user-code/programs.ts';
 import { stopSharingAnswers } from '../../platform/subprocesses/shared-answers.ts';
 import { wasStuck } from '../../platform/watchdog.ts';
 import { abortShape, isAborted } from '../processes/lost.ts';
@@ -107,7 +107,7 @@ class SeedRuns {
     const again = this.#made.map((seeds, scenario) => {
       const { data, digest, isProject = false } = this.#plan.scenarios[scenario]!;
       if (this.#broken.has(digest)) return [];
-      if (programFileName in data && !isProject) return [];
+      if (Object.keys(data).some(isProgramFile) && !isProject) return [];
       return [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed();
     });
     // A failed run was repeated when it was made.

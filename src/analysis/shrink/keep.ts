@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { failsTheSameWay } from '../../judge/failure-shape.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
-import { programFileName } from '../../kernel/user-code/programs.ts';
+import { isProgramFile } from '../../kernel/user-code/programs.ts';
 import { keepEarlierContent, type OnKept } from '../../platform/own-files.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
@@ -91,7 +91,8 @@ async function refuseAnother(
   const execution = await new TrialRunner().execute(loaded.scenario, { registry: loaded.registry, files: run.files });
   const { shape } = trialEnd(execution);
   // A trainer process may answer differently each time, so then only the failure has to recur.
-  const isSame = run.files.has(programFileName) || execution.traceWithoutHeader === shrunk.execution.traceWithoutHeader;
+  const isSame =
+    [...run.files.keys()].some(isProgramFile) || execution.traceWithoutHeader === shrunk.execution.traceWithoutHeader;
   if (isSame && shape !== null && failsTheSameWay(shape, shrunk.shape)) return;
   throw new FolderRefused(`the file of the shrunk scenario, ${file}, does not reproduce the shrunk run`, file);
 }

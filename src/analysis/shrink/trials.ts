@@ -13,7 +13,7 @@ import { encode, type Value } from '../../kernel/codec.ts';
 import { consentDateFileName } from '../../kernel/consent-date.ts';
 import { equalBytes, toHex } from '../../kernel/encoding/bytes.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { programFileName } from '../../kernel/user-code/programs.ts';
+import { furtherProgramFile, programFileName } from '../../kernel/user-code/programs.ts';
 import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import type { Execution } from '../../run/execute.ts';
@@ -22,7 +22,7 @@ import { dataFileNames } from '../../scenario/data/data-files.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { namedProgram } from '../../scenario/subprocesses/programs.ts';
+import { listFurtherPrograms, namedProgram } from '../../scenario/subprocesses/programs.ts';
 import { toYaml } from '../../scenario/write.ts';
 import type { Witness } from '../../simulator/watching/recorder.ts';
 import { calmed, isAmong, type Control, type Fairness } from './fairness.ts';
@@ -132,6 +132,7 @@ export class Trials {
     // A smaller scenario may ask for fewer files, and its trace names those that it was given.
     const names = new Set([...dataFileNames(scenario, registry), consentDateFileName]);
     if (namedProgram(scenario, registry) !== undefined) names.add(programFileName);
+    for (const name of listFurtherPrograms(scenario, registry).keys()) names.add(furtherProgramFile(name));
     const execution = await this.#runner.execute(scenario, {
       registry,
       files: new Map([...files].filter(([name]) => names.has(name))),

@@ -49,6 +49,11 @@ export type ProgramCall = (request: () => ProgramRequest) => ProgramAnswer;
 /** Among a scenario's data files, the name of its program's first reply. No path has this form. */
 export const programFileName = '/program';
 
+/** The name of that file for a further program of a run, such as the trainer of a submitted training. */
+export const furtherProgramFile = (name: string): string => `${programFileName}/${name}`;
+
+export const isProgramFile = (name: string): boolean => `${name}/`.startsWith(`${programFileName}/`);
+
 let current: ProgramCall | undefined;
 
 /** Runs a task whose calls go to `call`. */

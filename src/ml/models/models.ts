@@ -140,6 +140,8 @@ export const ProcessModel = Schema.Struct({
   config: Schema.optionalKey(TrainerConfig),
   /** A text of the trainer's first reply, which every later request repeats. */
   plan: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(524_288))),
+  /** Tells the trainers of one simulation apart. */
+  programName: Schema.optionalKey(Schema.String),
   base: Schema.optionalKey(Base),
   /** Set if the samples are texts. `operations` are then those of a token. */
   readsText: Schema.optionalKey(Schema.Boolean),

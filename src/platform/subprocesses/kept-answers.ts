@@ -85,7 +85,7 @@ export class AnswersInFolder implements Answers {
   }
 
   set(key: string, answer: ProgramAnswer): void {
-    const isWhole = 'fault' in answer || key === openingKey || answer.body.length <= this.#wholeBytesMax;
+    const isWhole = 'fault' in answer || key.startsWith(openingKey) || answer.body.length <= this.#wholeBytesMax;
     const path = isWhole ? join(this.#path, key) : this.#checksumPath(key);
     orRefuse('write', path, () => {
       mkdirSync(this.#path, { recursive: true });

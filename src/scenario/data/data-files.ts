@@ -24,7 +24,7 @@ import type { KeyPath, Problem } from '../problems.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { FoundFile, ModelPlaces } from '../services.ts';
-import { openProgram, warningsOfProgram, type OpenOptions } from '../subprocesses/programs.ts';
+import { listFurtherPrograms, openProgram, warningsOfProgram, type OpenOptions } from '../subprocesses/programs.ts';
 import { lastFoldersOf, splitFolders } from './data-folders.ts';
 import { dataSourceOf, isModel, isPublishedFile } from './data-sources.ts';
 
@@ -125,6 +125,11 @@ export async function readDataFiles(
   const programProblem =
     problems.length > 0 ? undefined : await openProgram(scenario, registry, place([]).at.file, files, opening);
   if (programProblem !== undefined) problems.push({ ...programProblem, ...place(programProblem.path) });
+  for (const [name, submitted] of problems.length > 0 ? [] : listFurtherPrograms(scenario, registry)) {
+    const problem = await openProgram(submitted, registry, place([]).at.file, files, opening, name);
+    if (problem !== undefined)
+      problems.push({ ...problem, ...place([]), message: `in the training ${submitted.name}, ${problem.message}` });
+  }
   notes.push(...warningsOfProgram(files));
   if (scenario.recording !== undefined) {
     const where = place(['recording']);

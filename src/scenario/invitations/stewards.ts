@@ -6,7 +6,7 @@ import { registrarSteward, stewardOf } from '../../authoring/protocols/roster/me
 import { joiningOperations, rosterOperations } from '../../authoring/protocols/roster/operations.ts';
 import { Id, roleOf } from '../../authoring/protocols/roster/signed-roster.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
-import { withRoles, youngerKey, type Registry } from '../registry.ts';
+import { withImpliedNodes, withRoles, youngerKey, type Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { systemServices } from '../system-services.ts';
 import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
@@ -100,7 +100,7 @@ export async function openInvited(
   const counts = nodes?.kind === 'map' ? (plainValue(nodes) as Record<string, unknown>) : {};
   const sections = plainValue(root) as Network['sections'];
   const invite = [plainValue(nodeAt(root, [youngerKey('invite', plain)])!)].flat() as string[];
-  const network = { nodes: counts, invite, sections };
+  const network = { nodes: withImpliedNodes(counts, plain), invite, sections };
   const registry = await withStewards(plain, network, request.isDeployed === true || request.isUnjudged === true);
   const opened = await registry.stewardship!.simulation?.queue?.inlineSubmissions(root, request.file, registry);
   return { registry, opened: opened ?? { kind: 'opened', root } };

@@ -72,6 +72,8 @@ export type OpenedSource =
 export interface SimulatedQueue {
   /** Replaces the path in each submitting call by that file's text, so that a stored run replays without the file. */
   inlineSubmissions(root: SourceNode, file: string, registry: Registry): Promise<OpenedSource>;
+  /** The modules that the submitted scenarios name. */
+  listSubmittedModules(calls: ResolvedScenario['calls'], registry: Registry): string[];
   /** Returns the valid scenarios that the calls submit. `report` gets the mistakes of the invalid scenarios. */
   resolveSubmissions(scenario: ResolvedScenario, registry: Registry, report?: ReportProblem): ResolvedScenario[];
   /**

@@ -37,6 +37,8 @@ export interface CodeListing {
   readonly files: readonly ListedFile[];
   /** The modules of Node, such as `node:fs`, that the scenario's own files import. */
   readonly nodeModules: readonly string[];
+  /** The names of the packages that those files import, without Orrery. */
+  readonly importedPackages: readonly string[];
   /** The folders of the imported packages that are Orrery's own dependencies, and so are not listed. */
   readonly foldersOfOrrery: readonly string[];
   /** The SHA-256 of the lines `SHA256  NAME` of all files, and then of a line `SHA256  -` for the text of each command. */
@@ -45,7 +47,8 @@ export interface CodeListing {
 
 const hashFile = (path: string): string => toHex(sha256Node(orRefuse('read', path, () => readFileSync(path))));
 
-function listTexts(node: SourceNode): string[] {
+/** All texts among the values of a node. */
+export function listTexts(node: SourceNode): string[] {
   if (node.kind === 'scalar') return typeof node.value === 'string' ? [node.value] : [];
   const parts = node.kind === 'list' ? node.items : Array.from(node.entries.values(), (entry) => entry.node);
   return parts.flatMap(listTexts);
@@ -92,7 +95,7 @@ function findImportedFile(importer: string, specifier: string): string | undefin
 }
 
 /** The real folder of the package with this name, as Node finds it from a folder. */
-function findPackage(from: string, name: string): string | undefined {
+export function findPackage(from: string, name: string): string | undefined {
   for (let folder = from; ; folder = dirname(folder)) {
     const candidate = join(folder, 'node_modules', name);
     if (existsSync(join(candidate, 'package.json'))) return realpathSync(candidate);
@@ -133,6 +136,7 @@ class CodeCollector {
   readonly ownFiles = new Set<string>();
   readonly packageFolders = new Set<string>();
   readonly nodeModules = new Set<string>();
+  readonly importedPackages = new Set<string>();
   readonly foldersOfOrrery = new Set<string>();
   readonly #dependenciesOfOrrery = readManifest(dirname(sourceRoot)).dependencies ?? {};
 
@@ -154,6 +158,7 @@ class CodeCollector {
     const name = /^(?:@[^/]+\/)?[^/]*/u.exec(specifier)![0];
     // A project may also import its own files by its own name, which no folder of packages has.
     const isPackage = !isPath(specifier) && (name === 'orrery' || findPackage(dirname(importer), name) !== undefined);
+    if (isPackage && name !== 'orrery') this.importedPackages.add(name);
     if (isPackage) return this.#addPackage(dirname(importer), name);
     const file = findImportedFile(importer, specifier);
     if (file !== undefined && !isInside(sourceRoot, file)) this.addFile(file);
@@ -218,6 +223,7 @@ export function listCode(entryFiles: readonly string[], commands: readonly Liste
   return {
     files,
     nodeModules: [...collector.nodeModules].sort(),
+    importedPackages: [...collector.importedPackages].sort(),
     foldersOfOrrery: [...collector.foldersOfOrrery],
     digest: toHex(sha256Node(Buffer.from(lines.join('')))),
   };

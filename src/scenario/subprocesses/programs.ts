@@ -15,7 +15,14 @@ import { limits } from '../../kernel/limits.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { allocateBlob, copyBytes } from '../../kernel/storage/shared-bytes.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
-import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../../kernel/user-code/programs.ts';
+import {
+  furtherProgramFile,
+  headLine,
+  isProgramFile,
+  programFileName,
+  type ProgramReply,
+  type ProgramRequest,
+} from '../../kernel/user-code/programs.ts';
 import { createAbort, findAbort, RunAborted } from '../../kernel/verdicts/aborts.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { isMasking, maskText } from '../../platform/masking.ts';
@@ -51,6 +58,10 @@ export interface Program {
   readonly isForeign?: boolean;
   /** See `OpenOptions`. */
   readonly isHunt?: boolean;
+  /** Set for the program of a submitted scenario. A task for it has this name under the key `programName` of its model. */
+  readonly name?: string;
+  /** The other programs of the run. */
+  readonly further?: readonly Program[];
 }
 
 export interface OpenOptions extends DeployedAs {
@@ -96,8 +107,32 @@ export function namedProgram({ sections }: ResolvedScenario, registry: Registry)
 
 /** The program that was opened when these data files were read. */
 export function programOf(files: Files): Program | undefined {
-  const bytes = files.get(programFileName);
-  return bytes === undefined ? undefined : opened.get(bytes);
+  const [first, ...further] = [...files].flatMap(([name, bytes]) => (isProgramFile(name) && opened.get(bytes)) || []);
+  return further.length === 0 ? first : { ...first!, further };
+}
+
+/** The key under which a run folder has the first reply of the program with this name. */
+export const openingKeyOf = (name: string | undefined): string =>
+  name === undefined ? openingKey : `${openingKey}-${name}`;
+
+/** The name of a submitted scenario's program; undefined if it has none, or that of the network's own scenario. */
+export function nameFurtherProgram(
+  submitted: ResolvedScenario,
+  network: ResolvedScenario,
+  registry: Registry,
+): string | undefined {
+  const key = programKey(submitted, registry);
+  if (key === '' || key === programKey(network, registry)) return undefined;
+  // A stored run names another folder than its scenario did.
+  const { programFolder: _, ...anywhere } = submitted;
+  return toHex(sha256Node(Buffer.from(programKey(anywhere, registry)))).slice(0, 16);
+}
+
+/** The scenarios that a simulated network submits with programs of their own, by the names of those. */
+export function listFurtherPrograms(network: ResolvedScenario, registry: Registry): Map<string, ResolvedScenario> {
+  const all = registry.stewardship?.simulation?.queue?.resolveSubmissions(network, registry) ?? [];
+  const named = all.map((submitted) => [nameFurtherProgram(submitted, network, registry), submitted] as const);
+  return new Map(named.flatMap(([name, submitted]) => (name === undefined ? [] : [[name, submitted]])));
 }
 
 /** The processes of a repeatable program that may be started; undefined for any other. */
@@ -198,6 +233,7 @@ export async function openProgram(
   file: string,
   files: Map<string, Uint8Array>,
   { fresh = false, isHunt = false, signal, ...deployed }: OpenOptions,
+  name?: string,
 ): Promise<({ readonly path: KeyPath } & Pick<Problem, 'message' | 'output'>) | undefined> {
   const definition = namedProgram(scenario, registry);
   if (definition === undefined) return undefined;
@@ -208,7 +244,7 @@ export async function openProgram(
     const isStored = !fresh && isStoredScenario(file);
     const findSites = (): ProgramSites | undefined => programSitesOf(definition, scenario, folder, deployed);
     const parts = isStored
-      ? await fromRunFolder({ ...definition, isHunt }, folder, file, findSites)
+      ? await fromRunFolder({ ...definition, isHunt, openingKey: openingKeyOf(name) }, folder, file, findSites)
       : await started(
           { ...definition, isHunt, isLive: deployed.node !== undefined },
           folder,
@@ -216,7 +252,11 @@ export async function openProgram(
           findSites(),
           signal,
         );
-    const { head, body } = parts.opening.reply;
+    const { body } = parts.opening.reply;
+    const head: ProgramReply['head'] = {
+      ...parts.opening.reply.head,
+      ...(name !== undefined && { programName: name }),
+    };
     secrets?.learnFromSettings(head['config']);
     const line = headLine(head);
     const bytes = allocateBlob(line.length + body.length);
@@ -225,8 +265,16 @@ export async function openProgram(
     // The first weights stay in memory once.
     const opening = { ...parts.opening, reply: { head, body: bytes.subarray(line.length) } };
     const digest = digestOfFile(bytes, sha256Node);
-    opened.set(bytes, { ...parts, opening, definition, isHunt, openedFor: scenario, digest });
-    files.set(programFileName, bytes);
+    opened.set(bytes, {
+      ...parts,
+      opening,
+      definition,
+      isHunt,
+      openedFor: scenario,
+      digest,
+      ...(name !== undefined && { name }),
+    });
+    files.set(name === undefined ? programFileName : furtherProgramFile(name), bytes);
     return undefined;
   } catch (error) {
     if (error instanceof StartFailed) {
@@ -342,17 +390,17 @@ async function started(
 }
 
 async function fromRunFolder(
-  definition: ProgramDefinition & { readonly isHunt: boolean },
+  definition: ProgramDefinition & { readonly isHunt: boolean; readonly openingKey: string },
   folder: string,
   file: string,
   findSites: () => ProgramSites | undefined,
 ): Promise<Parts> {
   const { key, command } = definition;
   const stored = new AnswersInFolder(dirname(file));
-  const reply = stored.get(openingKey);
+  const reply = stored.get(definition.openingKey);
   if (reply === undefined || 'fault' in reply) {
     throw new SectionRefused(
-      `${answersFolder}/${openingKey} is missing in the run folder, so the run cannot be repeated`,
+      `${answersFolder}/${definition.openingKey} is missing in the run folder, so the run cannot be repeated`,
       [key],
     );
   }

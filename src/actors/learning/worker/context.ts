@@ -69,6 +69,8 @@ export type TrainedRound = {
   readonly kept: WorkerState | null;
   /** The state to which the worker returns if the round does not count the update. */
   readonly before?: CommittedState;
+  /** Under an algorithm at a site: names the rows from which these states were computed. Null once they are dropped. */
+  readonly rowsName?: string | null;
   /**
    * Set if repeating the training may give another update, as on an accelerator. It names the arithmetic that was used.
    */

@@ -18,7 +18,8 @@ function findCountedState(
   counted: number | undefined,
 ): CommittedState {
   if (trained === undefined || trained.round === committed.round) return committed;
-  const { round, kept, before } = trained;
+  const { round, kept, before, rowsName } = trained;
+  if (rowsName === null) return noState;
   // Orrery 0.5.0 saved no state from before a round.
   return counted === undefined || counted === round || before === undefined ? { round, kept } : before;
 }

@@ -8,12 +8,13 @@
  */
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { hasPersonalModels } from '../../../ml/strategies/algorithm.ts';
+import { hasFunction, hasPersonalModels } from '../../../ml/strategies/algorithm.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import { makeStepsInput, type TrainResult } from '../../../ml/tasks/local-training.ts';
 import { type PersonalScore, namePersonalScore } from '../../../ml/training/personal-scores.ts';
 import { warnOfSmallCount } from '../../../protocols/learning/learner/releases.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
+import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { chooseSteps } from '../../../protocols/learning/training/local-work.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { measuredFiguresOf } from '../../../protocols/learning/training/site-figures.ts';
@@ -148,6 +149,10 @@ function modelsToEvaluate({ options, weights }: WorkerContext, own: TrainResult[
   ];
 }
 
+function nameRows(options: WorkerContext['options']): string | undefined {
+  return hasFunction(options.strategy, 'local') ? siteDataOf(options).train?.blob.slice(0, 16) : undefined;
+}
+
 /** Keeps the result of a training in `trained` for the postprocessing, and drops the rows that the vault has opened. */
 function recordTrainingResult(step: WorkerStep, { result }: EventOf<'computed'>): void {
   const { options, round, opened, committed: before } = step.state;
@@ -161,6 +166,7 @@ function recordTrainingResult(step: WorkerStep, { result }: EventOf<'computed'>)
     samples: weight,
     kept,
     ...(before && { before }),
+    ...defined({ rowsName: nameRows(options) }),
     figures: finiteMetrics({
       rate: hyperparametersOf(options, round).rate,
       loss,
@@ -241,7 +247,12 @@ function saveTrainingResult(step: WorkerStep): void {
 
 function restoreTrainingResult(step: WorkerStep, { records }: EventOf<'restored'>): void {
   const trained = records[trainedKey] as unknown as TrainedRound | undefined;
-  if (trained !== undefined) step.set({ trained, kept: trained.kept });
+  if (trained === undefined) return;
+  // The state of an algorithm may hold rows themselves, and so must not outlast the erasure of a person.
+  const hasOtherRows = trained.rowsName !== undefined && trained.rowsName !== nameRows(step.state.options);
+  const { before: _, ...withoutBefore } = trained;
+  const restored = hasOtherRows ? { ...withoutBefore, kept: null, rowsName: null } : trained;
+  step.set({ trained: restored, kept: restored.kept });
 }
 
 /** If a restarted worker has a later round on disk than it is asked for, it keeps the number for `describeWait`. */

@@ -33,7 +33,8 @@ export function checkOwnerCalls({ scenario, registry, prepared }: PreparedRun, s
     for (const node of prepared.specifications.filter(({ id }) => who.nodes.includes(id))) {
       if (roleOf(node) !== siteRole) return `${node.id} is no site: name a ${siteRole}`;
       const section = findSiteSection(node);
-      if (section === undefined || section.policy?.approval === 'required') continue;
+      if (section === undefined || section.policy?.approval === 'required' || section.policy?.submittedCode === 'ask')
+        continue;
       return `${node.id} does not ask its owner: write "approval: required" in the policy.yaml of its site`;
     }
     return undefined;
@@ -70,9 +71,16 @@ export class SimulatedOwner implements OwnerPort {
   }
 
   /** Whether the site needs its owner's approval for the training of this specification. */
-  mustApprove(specification: NodeSpecification): boolean {
-    if (this.#scripted.length > 0) return true;
-    return findSiteSection(specification)?.policy?.approval === 'required';
+  mustApprove(specification: NodeSpecification, hasCode: boolean = false): boolean {
+    const policy = findSiteSection(specification)?.policy;
+    if (policy?.submittedCode === 'ask') return hasCode || policy.approval === 'required';
+    return this.#scripted.length > 0 || policy?.approval === 'required';
+  }
+
+  /** Whether the node is a site whose owner takes no code that a training brings. */
+  refusesCode(specification: NodeSpecification, siteRole: string): boolean {
+    const section = findSiteSection(specification);
+    return roleOf(specification) === siteRole && section !== undefined && section.policy?.submittedCode !== 'ask';
   }
 
   /** Takes a call of the scenario. If the site has not asked yet, the owner answers as soon as it does. */

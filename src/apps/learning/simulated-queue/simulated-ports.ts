@@ -11,7 +11,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { forEachBlobRef } from '../../../kernel/storage/blobs.ts';
 import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { invitedTooLateReason } from '../../../protocols/learning/queue/rules.ts';
+import { invitedTooLateReason, takesNoCode } from '../../../protocols/learning/queue/rules.ts';
 import type { OrderInput, LoadRefusal, SubmittedTraining } from '../../../protocols/learning/queue/supervision.ts';
 import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
@@ -183,6 +183,9 @@ export class SimulatedPorts implements QueuePorts {
     if (!training.specifications.some(({ id }) => id === this.node)) return { refusal: invitedTooLateReason };
 
     const specification = this.#network.trainings.specify(this.node, assignment);
+    if (training.hasCode === true && this.owner.refusesCode(specification, this.#network.trainings.siteRole)) {
+      return { refusal: takesNoCode(this.node) };
+    }
     const vault = new Map(Object.entries(this.#simNode.secrets?.settledEntries() ?? {}));
     const refusal = specification.role.whyUnwilling?.(specification.config, vault) ?? null;
     if (refusal !== null) {
@@ -193,7 +196,7 @@ export class SimulatedPorts implements QueuePorts {
 
     // In rounds, a simulated worker tells the committee of its site's refusal by itself.
     const siteRefusal = this.hasClient ? undefined : whyNoUpdate(optionsOfLearner(specification));
-    const notesForApproval = this.owner.mustApprove(specification) ? [] : undefined;
+    const notesForApproval = this.owner.mustApprove(specification, training.hasCode) ? [] : undefined;
     return { nodes: assignment.nodes, specification, siteRefusal, notesForApproval };
   }
 
@@ -201,12 +204,12 @@ export class SimulatedPorts implements QueuePorts {
     assert(this.state.recordsOf === training.number, `${this.node} would play on the records of another training`);
 
     const assignment = this.#assignmentOf(training);
-    const { sections, blobs } = this.#network.trainings.loaded(assignment);
+    const { sections, blobs, hasCode } = this.#network.trainings.loaded(assignment);
     forEachBlobRef(Object.values(sections), (ref) => {
       if (blobs?.has(ref) === true) this.#supervisor.parts.blobs.putHashed(ref, blobs.get(ref));
     });
 
-    const needsApproval = this.owner.mustApprove(this.#network.trainings.specify(this.node, assignment));
+    const needsApproval = this.owner.mustApprove(this.#network.trainings.specify(this.node, assignment), hasCode);
     const first = hasNeverRun && { firstIncarnation: this.#simNode.hosted.incarnation + 1 };
     this.#set({ ownResults: [], decliners: null });
     this.#supervisor.run(this.node, { ...assignment, ...first, ...(needsApproval && { needsApproval }) });

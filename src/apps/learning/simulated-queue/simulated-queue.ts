@@ -3,11 +3,12 @@ import type { SimulatedQueue } from '../../../scenario/invitations/stewardship.t
 import { judgeEachTraining, TrainingWatch } from './each-training.ts';
 import { QueueSupervisor } from './queue-supervisor.ts';
 import { checkOwnerCalls } from './simulated-owner.ts';
-import { inlineSubmissions, resolveSubmissions } from './submissions.ts';
+import { inlineSubmissions, listSubmittedModules, resolveSubmissions } from './submissions.ts';
 import { readAssignment, Trainings } from './trainings.ts';
 
 export const simulatedQueue: SimulatedQueue = {
   inlineSubmissions,
+  listSubmittedModules,
   resolveSubmissions,
   judgeEachJob: judgeEachTraining,
   prepareJobs(run) {

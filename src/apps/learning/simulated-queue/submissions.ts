@@ -2,6 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { expectsAnswer } from '../../../faults/calls/plan.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { OpenedSource } from '../../../scenario/invitations/stewardship.ts';
@@ -12,8 +13,9 @@ import type { Problem, ReportProblem } from '../../../scenario/problems.ts';
 import { vocabularyOf, youngerKey, type Registry } from '../../../scenario/registry.ts';
 import { openScenario, resolveScenario, type Resolution } from '../../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { listTexts } from '../../../scenario/roles/code-listing.ts';
 import { rewriteStored } from '../../../scenario/stored/rewrite.ts';
-import { programKey } from '../../../scenario/subprocesses/programs.ts';
+import { namedProgram } from '../../../scenario/subprocesses/programs.ts';
 import { withChange } from '../../../scenario/text/overrides.ts';
 import { keysOf } from '../../../scenario/text/schema-problems.ts';
 import { nodeAt, placeOf, plainValue, type SourceNode } from '../../../scenario/text/source.ts';
@@ -71,6 +73,32 @@ export async function inlineSubmissions(written: SourceNode, file: string, regis
   return { kind: 'opened', root };
 }
 
+/** The modules that the submitted trainings name. They lie beside the file of the network. */
+export function listSubmittedModules(calls: ResolvedScenario['calls'], registry: Registry): string[] {
+  return (calls?.written ?? []).flatMap(({ name, input }) => {
+    const { scenario = '', set = [] }: SubmitInput = input;
+    const opened = name === submitOperation ? openScenario(scenario, 'the scenario', set) : undefined;
+    if (opened?.kind !== 'opened') return [];
+    const keys = keysOfTraining(registry).filter((key) => key !== 'name');
+    return keys
+      .flatMap((key) => nodeAt(opened.root, [key]) ?? [])
+      .flatMap(listTexts)
+      .filter(isModulePath);
+  });
+}
+
+/** Whether a training names a module or a trainer that the network's own scenario lacks. */
+export function bringsCode(submitted: ResolvedScenario, network: ResolvedScenario, registry: Registry): boolean {
+  const listCode = (scenario: ResolvedScenario): string[] => [
+    ...Object.entries(scenario.sections).flatMap(
+      ([key, section]) => registry.sections.get(key)?.modules?.(section) ?? [],
+    ),
+    ...[namedProgram(scenario, registry)?.command ?? []].flat(),
+  ];
+  const deployed = listCode(network);
+  return listCode(submitted).some((name) => !deployed.includes(name));
+}
+
 const refusalOf = (problems: readonly Pick<Problem, 'path' | 'message'>[]): LoadRefusal => ({
   refusal: problems.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`)).join('; '),
 });
@@ -110,7 +138,7 @@ export function resolveSubmission(
   if (known.size < resolutionsMax) resolutions.set(registry, known.set(key, resolution));
   if (resolution.kind === 'refused') return refusalOf(resolution.problems);
 
-  const { name, sections, roles } = resolution.scenario;
+  const { name, sections } = resolution.scenario;
   const problems: Pick<Problem, 'path' | 'message'>[] = [];
   const report: ReportProblem = (path, message) => void problems.push({ path: path.join('.'), message });
 
@@ -122,11 +150,6 @@ export function resolveSubmission(
   const unplaced = { ...network, ...carried, ...lines, name, sections: { ...network.sections, ...sections } };
   const submitted = withPlacedSections(unplaced, registry, report);
 
-  const module = Object.keys(roles).find((path) => !(path in network.roles));
-  if (module !== undefined) report([], `simulated nodes have only the code of the first training, and not ${module}`);
-  if (!['', programKey(network, registry)].includes(programKey(submitted, registry))) {
-    report([], 'a run starts one trainer command, with the settings of the first training: run this one by itself');
-  }
   return problems.length > 0 ? refusalOf(problems) : submitted;
 }
 

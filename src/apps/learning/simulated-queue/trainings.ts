@@ -13,13 +13,15 @@ import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { BlobStore } from '../../../kernel/storage/blobs.ts';
+import { furtherProgramFile, programFileName } from '../../../kernel/user-code/programs.ts';
 import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
 import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { PreparedRun } from '../../../scenario/invitations/stewardship.ts';
 import { membersOf, prepareSections, specificationsOf, type Prepared } from '../../../scenario/prepare.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { playingRolesOf, resolveSubmission, submitOperation, type SubmitInput } from './submissions.ts';
+import { namedProgram, nameFurtherProgram } from '../../../scenario/subprocesses/programs.ts';
+import { bringsCode, playingRolesOf, resolveSubmission, submitOperation, type SubmitInput } from './submissions.ts';
 
 /** Stands for the file of a scenario: the call that submitted it, or null for the deployed one, and its first nodes. */
 export type Submitted = { readonly call: string | null; readonly nodes: readonly NodeId[] };
@@ -42,6 +44,8 @@ interface Training extends Pick<Prepared, 'sections' | 'specifications'> {
   readonly scenario: ResolvedScenario;
   /** The blobs that the training's sections name. The deployed training has its blobs in the world instead. */
   readonly blobs?: BlobStore;
+  /** Whether it brings code that the network was not deployed with. */
+  readonly hasCode?: boolean;
 }
 
 /** A search meets many sets of nodes. */
@@ -118,6 +122,16 @@ export class Trainings {
     return training;
   }
 
+  /** A submitted training sees the first reply of its own trainer, if it has one, and of no other. */
+  #suppliesOf(submitted: ResolvedScenario): PreparedRun['supplies'] {
+    const { registry, supplies } = this.#run;
+    const name = nameFurtherProgram(submitted, this.network, registry);
+    const files = new Map(supplies.files);
+    if (name !== undefined) files.set(programFileName, files.get(furtherProgramFile(name))!);
+    if (namedProgram(submitted, registry) === undefined) files.delete(programFileName);
+    return { ...supplies, files };
+  }
+
   #prepareSubmitted(call: string, members: readonly NodeId[]): Training | LoadRefusal {
     const { registry, supplies } = this.#run;
     const resolved = this.resolve(call);
@@ -127,8 +141,15 @@ export class Trainings {
     const { calls: _, ...scenario } = this.hasClient ? withNewcomers(resolved, others) : withoutNodes(resolved, others);
     try {
       const blobs = new BlobStore(supplies.sha256);
-      const sections = prepareSections(scenario, registry, supplies, blobs);
-      return { scenario, sections, blobs, specifications: specificationsOf(scenario, registry, sections, supplies) };
+      const sections = prepareSections(scenario, registry, this.#suppliesOf(resolved), blobs);
+      const hasCode = bringsCode(resolved, this.network, registry);
+      return {
+        scenario,
+        sections,
+        blobs,
+        hasCode,
+        specifications: specificationsOf(scenario, registry, sections, supplies),
+      };
     } catch (error) {
       if (!(error instanceof SectionRefused)) throw error;
       return { refusal: `${error.path.join('.')}: ${error.message}` };

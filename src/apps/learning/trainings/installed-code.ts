@@ -35,6 +35,12 @@ export interface Installation extends Pick<LoadRequest, 'systems'> {
   readonly site: string | undefined;
   /** Set for a site, whose installed code must stay as its owner has approved it. */
   readonly owner?: CodeOwner | undefined;
+  /** The node's own folder. */
+  readonly data: string;
+  /** Whether the node takes code that a training brings. Only the coordinator's nodes take it `always`. */
+  readonly submittedCode: 'never' | 'ask' | 'always';
+  /** Set where `folder` and `trainer` are those of such code. */
+  readonly isSubmitted?: boolean;
 }
 
 /** The scenario is loaded as if it were a file of this name in the node's folder. */
@@ -63,7 +69,7 @@ export async function admitScenario(
   installation: Installation,
   { isNew = false }: { readonly isNew?: boolean } = {},
 ): Promise<LoadedScenario> {
-  const { node, folder, deployed } = installation;
+  const { node, folder, deployed, isSubmitted = false } = installation;
   const pathKey = [...folderKeys, 'recording'].find((key) => Object.hasOwn(words, key));
   if (pathKey !== undefined) refuse(pathKey, `a submitted scenario may name no path of ${node}`);
   const refuseModule = (path: string): string | undefined => {
@@ -71,7 +77,7 @@ export async function admitScenario(
     refuseChangedModule(path, installation);
     return undefined;
   };
-  const roles = withDeployedCode(isRecord(words['roles']) ? words['roles'] : {}, deployed);
+  const roles = withDeployedCode(isRecord(words['roles']) ? words['roles'] : {}, isSubmitted ? undefined : deployed);
   for (const [name, path] of Object.entries(roles)) {
     const refusal = typeof path === 'string' ? refuseModule(path) : 'expected the path of a role file';
     if (refusal !== undefined) refuse(`roles.${name}`, refusal);
@@ -88,7 +94,7 @@ export async function admitScenario(
   if (loaded.kind === 'refused') throw new TrainingRefused(loaded.problems);
   const problems = deploymentProblems(loaded);
   if (problems.length > 0) throw new TrainingRefused(problems);
-  const placed = deployed === undefined ? loaded : inDeployedFolders(loaded, deployed);
+  const placed = deployed === undefined ? loaded : inDeployedFolders(loaded, deployed, isSubmitted);
   refuseOtherCommand(placed, hasSummary, installation);
   if (installation.isSite) refuseOnSite(loaded, hasSummary, installation);
   return placed;
@@ -203,11 +209,22 @@ function refuseOnSite(loaded: LoadedScenario, hasSummary: boolean, installation:
   }
 }
 
-function inDeployedFolders(loaded: LoadedScenario, deployed: LoadedScenario): LoadedScenario {
+/** The code with which a node has loaded a scenario. */
+export function findInstalledCode(loaded: LoadedScenario, { node, folder }: Installation): ScenarioCode {
+  return {
+    modules: deployedCode(loaded).flatMap(({ path }) => findRealFile(path) ?? []),
+    commands: codeOfProgram(loaded, false, node).map(({ name }) => name),
+    folder: resolve(folder, loaded.scenario.programFolder ?? '.'),
+    isInstalled: true,
+  };
+}
+
+function inDeployedFolders(loaded: LoadedScenario, deployed: LoadedScenario, isSubmitted: boolean): LoadedScenario {
   const { programFolder = '.', dataFolder = '.' } = deployed.scenario;
   const beside = dirname(fileOf(deployed));
-  const programOptions = namedProgram(deployed.scenario, deployed.registry) && {
-    programFolder: resolve(beside, programFolder),
-  };
+  const programOptions = !isSubmitted &&
+    namedProgram(deployed.scenario, deployed.registry) && {
+      programFolder: resolve(beside, programFolder),
+    };
   return { ...loaded, scenario: { ...loaded.scenario, dataFolder: resolve(beside, dataFolder), ...programOptions } };
 }

@@ -145,7 +145,7 @@ export class OrderExecutor {
     const isApproved = owner.readAnswer(training);
     if (isApproved === false) return yield* wait(scenarios.decline(training, 'its owner has declined it'));
 
-    const loaded = yield* wait(scenarios.load(training));
+    const loaded = yield* wait(scenarios.load(training, isApproved === true));
     if ('refusal' in loaded) return loaded;
 
     // The owner is asked first, because a site's refusal also tells something about its data.
@@ -153,6 +153,7 @@ export class OrderExecutor {
       yield* wait(owner.postRequest(training, loaded.notesForApproval));
       return { needsApproval: true };
     }
+    assert('specification' in loaded, 'approved code awaits nothing');
     if (loaded.siteRefusal !== undefined) return yield* wait(scenarios.decline(training, loaded.siteRefusal));
 
     const { role, config } = loaded.specification;

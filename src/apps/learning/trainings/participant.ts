@@ -23,7 +23,7 @@ import { sharedMachineOf } from '../../../live/service/machine/member-places.ts'
 import type { Membership } from '../../../live/service/membership/membership.ts';
 import { loadNodeOf, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/start/load-node.ts';
 import type { MemberHandle, MemberLoaded } from '../../../live/service/supervisor/member.ts';
-import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { findWayOfRole } from '../../../protocols/learning/training/site-options.ts';
 import { personalHandles } from '../../../protocols/personal-data/store.ts';
@@ -42,7 +42,9 @@ export interface Participant {
   /** The node's own scenario. A site needs none. */
   readonly deployed: LoadedScenario | undefined;
   /** Reads the owner's settings again, so that a new trainer or new data need no restart. Throws `TrainingRefused`. */
-  readonly installation: () => Promise<Installation & { readonly configuration: NodeConfiguration }>;
+  readonly installation: () => Promise<
+    Installation & { readonly configuration: NodeConfiguration; readonly policy: SitePolicy }
+  >;
 }
 
 /**
@@ -66,8 +68,24 @@ export async function loadParticipant(
   const installation: Participant['installation'] = async () => {
     const current = await withCurrentSettings(configuration, request, isBesideWorker(configuration.id, deployed));
     const { id: node, trainer = [], site } = current;
-    const owner = isSite ? { data: current.data, approvedDigests: await readApprovedDigests(current) } : undefined;
-    return { node, trainer, site, isSite, owner, configuration: current, folder, deployed, systems };
+    const { data } = current;
+    const policy = await readPolicy(current);
+    const owner = isSite ? { data, approvedDigests: policy.roles ?? [] } : undefined;
+    const submittedCode = membership.isRegistrar ? 'always' : (policy.submittedCode ?? (isSite ? 'never' : 'always'));
+    return {
+      node,
+      trainer,
+      site,
+      isSite,
+      owner,
+      data,
+      submittedCode,
+      policy,
+      configuration: current,
+      folder,
+      deployed,
+      systems,
+    };
   };
   const participant = { membership, work: system.work, dataFolders, deployed, installation };
   const loaded = { ...idle.node, notes: await checkPolicy(configuration), run: lastingNetworkId(membership.founders) };
@@ -88,12 +106,11 @@ async function checkPolicy(configuration: NodeConfiguration): Promise<string[]> 
 }
 
 /** A policy that cannot be read approves nothing. The training that needs it reports the cause. */
-async function readApprovedDigests(configuration: NodeConfiguration): Promise<readonly string[]> {
+async function readPolicy(configuration: NodeConfiguration): Promise<SitePolicy> {
   try {
-    const policy: Partial<SitePolicy> = (await loadPolicy(configuration))?.policy ?? {};
-    return policy.roles ?? [];
+    return { ...defaultPolicy, ...(await loadPolicy(configuration))?.policy };
   } catch (error) {
-    if (error instanceof FolderRefused) return [];
+    if (error instanceof FolderRefused) return { ...defaultPolicy, submittedCode: 'never' };
     throw error;
   }
 }

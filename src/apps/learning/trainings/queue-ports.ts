@@ -47,13 +47,17 @@ export interface LoadedTraining {
   readonly siteRefusal?: string | undefined;
 }
 
+/** A training that is not loaded, because the owner must first read its code. */
+export type AwaitedCode = { readonly notesForApproval: readonly string[] };
+
 /** The scenarios of trainings. The first three methods are for the registrar. */
 export interface ScenarioPort {
   storeDeployed(): OrderResult<'queue/store-deployed'>;
   store(input: OrderInput<'queue/store'>): Awaitable<OrderResult<'queue/store'>>;
   /** Makes and stores the summary; null if no node takes one. */
   summarize(training: TrainingEntry): Awaitable<TrainingFile | null>;
-  load(training: TrainingEntry): Awaitable<LoadedTraining | LoadRefusal>;
+  /** Code that the training brings is loaded only if the owner has approved the training. */
+  load(training: TrainingEntry, isApproved: boolean): Awaitable<LoadedTraining | AwaitedCode | LoadRefusal>;
   /** Tells the owner why the node declines a training, and gives what the registrar is told. */
   decline(training: TrainingEntry, reason: string): Awaitable<LoadRefusal>;
 }

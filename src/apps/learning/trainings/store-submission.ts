@@ -14,7 +14,7 @@ import type { QueueOrders } from '../../../protocols/learning/queue/supervision.
 import { hasTrainingEnded } from '../../../protocols/learning/training-operations.ts';
 import { readText } from '../../../scenario/load.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
-import { admitScenario } from './installed-code.ts';
+import { admitAtRegistrar } from './admit-code.ts';
 import { placingWordsFor } from './network-placing.ts';
 import type { Participant } from './participant.ts';
 import { forNodes, TrainingRefused, travellingText, withResolvedDefaults, wordsOf } from './submission.ts';
@@ -75,7 +75,7 @@ export async function storeSubmission(
     const words = sha256 === undefined ? forNodes(written, nodes, placingWordsFor(nodes, participant)) : written;
     // The command that has made a summary has also chosen the defaults.
     const isNew = sha256 === undefined;
-    const loaded = await admitScenario(words, !isNew, await participant.installation(), { isNew });
+    const loaded = await admitAtRegistrar(words, await participant.installation(), { hasSummary: !isNew, isNew });
 
     const summary = sha256 === undefined ? undefined : await describeFile(files.uploadPath(sha256), summaryFile);
     if (summary?.sha256 !== sha256) return declined('noSummary', 'the summary has not arrived whole: submit again');

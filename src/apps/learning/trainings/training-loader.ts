@@ -2,11 +2,12 @@
  * Loads a training with a live node's own data and code, and asks the node's owner for approval. It is the
  * `ScenarioPort` and the `OwnerPort` of queue-ports.ts.
  */
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { decodeText } from '../../../kernel/text/text-encoding.ts';
-import { summaryFile } from '../../../live/service/data/data-summary.ts';
+import { sectionsOfSummary, summaryFile } from '../../../live/service/data/data-summary.ts';
 import { type NodeLog, logNotes } from '../../../live/service/monitoring/node-log.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
@@ -15,15 +16,19 @@ import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { invitedTooLateReason } from '../../../protocols/learning/queue/rules.ts';
 import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
+import { TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { SiteNode } from '../node/complete-node.ts';
 import { ReleaseLog } from '../node/release-log.ts';
+import { describeMissingModule } from '../node/site.ts';
+import { admitAtRegistrar, admitTraining } from './admit-code.ts';
 import { digestOfTraining, readAnswer, removeRequest, saveRequest } from './approval.ts';
-import { admitScenario, withoutPlace } from './installed-code.ts';
+import { withoutPlace } from './installed-code.ts';
 import type { Participant } from './participant.ts';
-import type { LoadedTraining, OwnerPort, ScenarioPort } from './queue-ports.ts';
+import type { AwaitedCode, LoadedTraining, OwnerPort, ScenarioPort } from './queue-ports.ts';
 import { storeSubmission } from './store-submission.ts';
 import { foundersOf, makeSummary, TrainingRefused, wordsOf } from './submission.ts';
+import { splitCode } from './submitted-code.ts';
 import type { TrainingFiles } from './training-files.ts';
 
 interface LoaderParts {
@@ -45,7 +50,8 @@ const approvalCheckMs = 250;
 function withoutTrainersWords(problem: Problem): Problem {
   const { path, message, output } = problem;
   if (output === undefined || path === '') return problem;
-  return { ...problem, message: 'it does not start', output: [message, ...output] };
+  const words = [message, ...output];
+  return { ...problem, message: describeMissingModule(words) ?? 'it does not start', output: words };
 }
 
 const refusalOfSite = (message: string): TrainingRefused =>
@@ -68,7 +74,9 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
 
   async summarize(training: TrainingEntry): Promise<TrainingEntry['summary']> {
     const { participant, files, signal } = this.#parts;
-    const scenario = await admitScenario(this.#wordsOf(training), false, await participant.installation());
+    const scenario = await admitAtRegistrar(this.#wordsOf(training), await participant.installation(), {
+      hasSummary: false,
+    });
     const summary = await makeSummary(scenario, participant.dataFolders, signal());
     return summary === undefined ? null : files.putInput(summaryFile, summary);
   }
@@ -97,16 +105,33 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
     }
   }
 
-  #wordsOf({ scenario }: TrainingEntry): ValueMap {
-    return wordsOf(decodeText(readFileSync(this.#parts.files.inputPath(scenario))).text, 'the scenario');
+  /** An approval names the digests of a training's files, so a file that has changed since its download is refused. */
+  #readInput(file: TrainingFile): Buffer {
+    const bytes = readFileSync(this.#parts.files.inputPath(file));
+    if (hash('sha256', bytes) === file.sha256) return bytes;
+    throw refusalOfSite(`its copy of ${file.name} has changed since the registrar signed it`);
   }
 
-  async load(training: TrainingEntry): Promise<LoadedTraining> {
-    const { participant, files } = this.#parts;
+  #wordsOf({ scenario }: TrainingEntry): ValueMap {
+    return wordsOf(decodeText(this.#readInput(scenario)).text, 'the scenario');
+  }
+
+  async load(training: TrainingEntry, isApproved: boolean): Promise<LoadedTraining | AwaitedCode> {
+    const { participant, files, folder } = this.#parts;
     const { membership, dataFolders } = participant;
     const summaryPath = training.summary && files.inputPath(training.summary);
     const installation = await participant.installation();
-    const scenario = await admitScenario(this.#wordsOf(training), summaryPath !== null, installation);
+    const words = this.#wordsOf(training);
+    const scenario = await admitTraining(words, installation, { hasSummary: summaryPath !== null, isApproved });
+    if ('unapproved' in scenario) {
+      const sections = training.summary === null ? {} : sectionsOfSummary(this.#readInput(training.summary));
+      const { policy, configuration } = installation;
+      const masks = configuration.masks === 'required' && { masks: configuration.masks };
+      const { describeCode } = await import('./code-review.ts');
+      return { notesForApproval: describeCode(folder, scenario.unapproved, sections, { ...policy, ...masks }) };
+    }
+    const { code } = splitCode(words);
+    if (isApproved && code !== undefined) (await import('./code-review.ts')).rememberApproved(folder, code);
     const hasPlace = nodeIdsOf(scenario.scenario.nodes).includes(installation.node);
     if (!hasPlace && workingRoleOf(membership.roster) !== undefined) throw refusalOfSite(invitedTooLateReason);
 
@@ -124,9 +149,9 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
   }
 
   async postRequest(training: TrainingEntry, notes: readonly string[]): Promise<void> {
-    const { folder, files, log, checkAnswer } = this.#parts;
+    const { folder, log, checkAnswer } = this.#parts;
     const digest = digestOfTraining(training);
-    const scenario = decodeText(readFileSync(files.inputPath(training.scenario))).text;
+    const scenario = JSON.stringify(splitCode(this.#wordsOf(training)).words);
     // An answer may take days. Until then the node holds neither data nor a trainer, and could not play.
     this.loaded = undefined;
     await stopIdlePrograms();

@@ -16,6 +16,8 @@ export interface SiteOwner {
   readonly written: ValueMap | undefined;
   /** The node key `trainer`. */
   readonly installed: readonly string[];
+  /** Whether the node key `masks` is `required`. */
+  readonly requiresMasks?: boolean;
   /** Where the section's program reads the site: the column that identifies persons in the site's tables, if any. */
   readonly foundPersonColumn?: string | undefined;
 }

@@ -12,7 +12,7 @@ import { concatBytes, equalBytes, toHex } from '../../../kernel/encoding/bytes.t
 import type { NodeId } from '../../../kernel/ids.ts';
 import { BlobStore, forEachBlobRef } from '../../../kernel/storage/blobs.ts';
 import { abridged, printable } from '../../../kernel/text/plain-words.ts';
-import { programFileName } from '../../../kernel/user-code/programs.ts';
+import { isProgramFile } from '../../../kernel/user-code/programs.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { version } from '../../../platform/version.ts';
@@ -80,7 +80,7 @@ export function describeSources(
   file: string,
   files: ReadonlyMap<string, Uint8Array>,
 ): Omit<DataSummary, 'sections' | 'blobs'> {
-  const data = [...files].filter(([name]) => name !== programFileName && name !== consentDateFileName);
+  const data = [...files].filter(([name]) => !isProgramFile(name) && name !== consentDateFileName);
   return {
     madeFor: identityOf(loaded, file),
     madeBy: buildName(),
@@ -154,6 +154,11 @@ export function parseSummary(
   const { madeBy = buildName() } = summary ?? {};
   if (madeBy === buildName()) return `${path} is of another scenario or other code`;
   return `${path} was made by ${printable(abridged(madeBy, 80))}, and this is ${buildName()}`;
+}
+
+/** The sections in the bytes of a summary, to show them before its scenario may be loaded. They are not checked. */
+export function sectionsOfSummary(bytes: Uint8Array): DataSummary['sections'] {
+  return (decode(bytes.subarray(digestBytes)) as DataSummary | undefined)?.sections ?? {};
 }
 
 /** The names of the files that are not as they were when the summary was made. */

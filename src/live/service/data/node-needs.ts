@@ -29,7 +29,7 @@ export function listUsedSections({ scenario, registry }: LoadedScenario, node: N
   return [...protocols, role].flatMap(({ section }) => section?.key ?? []);
 }
 
-/** One entry for each section that names files or a program, or that has shares. */
+/** One entry for each section that names files, a program or modules for sites, or that has shares. */
 export function needsOf(loaded: LoadedScenario, node: NodeId): SectionNeed[] {
   const { scenario, registry } = loaded;
   const role = registry.roles.get(parseNodeId(node)?.role ?? '');
@@ -42,9 +42,11 @@ export function needsOf(loaded: LoadedScenario, node: NodeId): SectionNeed[] {
     const files = definition.filesOfNode?.(section, node, scenario.nodes) ?? definition.files?.(section) ?? [];
     const hasProgram = definition.program?.(section) !== undefined;
     const shares = definition.shares?.(section, scenario.nodes);
-    if (files.length === 0 && !hasProgram && shares === undefined) return [];
     const isUsed = used.includes(key);
     const summary = isUsed && isBuiltIn ? definition.summaryFor?.(section, node, scenario.nodes) : undefined;
+    // A site's owner reads in the summary what a module will release, before that module is loaded.
+    const describesModules = summary?.isBinding === true && (definition.modules?.(section).length ?? 0) > 0;
+    if (files.length === 0 && !hasProgram && shares === undefined && !describesModules) return [];
     const share = isUsed ? shares?.useOf(node) : undefined;
     return [{ key, isUsed, files, hasProgram, summary, share }];
   });

@@ -528,7 +528,10 @@ function preparePrivacy(
   if (training.strategy?.algorithm === undefined && training.strategy?.updateVectors === 2) {
     refuse('dp-fedavg clips one vector, and this strategy sends two: take another one', 'strategy');
   }
-  if (training.keepsState && sharesPersons) {
+  // All persons of a site share one budget, and a site drops the state of an algorithm when its rows change.
+  const isStateBound =
+    isAtSites(raw) && training.strategy?.algorithm !== undefined && training.strategy.personal.length === 0;
+  if (training.keepsState && sharesPersons && !isStateBound) {
     const why = "what a worker keeps has no noise, and would carry a person's rows past their budget and consent";
     refuse(
       `${why}: use dp-sgd, or no personal layers and a strategy without state at the workers`,

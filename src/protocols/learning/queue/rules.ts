@@ -39,6 +39,10 @@ export const learnersIn = (roster: SignedRoster): NodeId[] =>
 export const invitedTooLateReason =
   'it was invited after this training was submitted, and takes part from the next one';
 
+/** The reason of a site that declines a training because of the code that it brings. */
+export const takesNoCode = (site: NodeId): string =>
+  `${site} takes no submitted code: its owner can write submittedCode: ask in its policy.yaml`;
+
 /**
  * Chooses which peer's result the registrar records in the list of trainings: its own, or else the first one with the
  * most common model. Results of peers that stopped early are ignored if at least half of the peers have finished.

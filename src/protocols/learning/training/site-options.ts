@@ -6,7 +6,8 @@
  */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { OwnFormat } from '../../../ml/data/own-options.ts';
-import { defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { bindFigures, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { Strategy } from '../../../ml/strategies/strategy.ts';
 
 /** A way of training: the key of its section, and the role whose nodes have the data. */
 export type TrainingWay = { readonly key: string; readonly role: string };
@@ -81,7 +82,11 @@ export type SiteOptions = {
 };
 
 /** The policy that a site follows: its own, or else the default one. */
-export const policyOf = ({ policy = defaultPolicy }: SiteOptions): SitePolicy => policy;
+export const policyOf = (options: SiteOptions): SitePolicy =>
+  bindFigures(
+    options.policy ?? defaultPolicy,
+    (options as { readonly strategy?: Strategy }).strategy?.algorithm !== undefined,
+  );
 
 const unread: SiteData = { train: null, test: null, samples: 0, testSamples: 0 };
 

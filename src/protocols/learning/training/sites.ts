@@ -527,7 +527,11 @@ function admitTraining(raw: RawOptions, prepared: ValueMap, owner: SiteOwner): S
   }
   const warnings = formatOf(raw.sites) === null ? reportUnappliedKeys(policy) : [];
   const unit = chargedPrivacy && { namesPersons: personColumn !== undefined };
-  return { options: { policy, ...unit }, notes: warnings.map((warning) => `warning: ${warning}`) };
+  const masks = owner.requiresMasks === true && { masks: 'required' };
+  return {
+    options: { policy: { ...policy, ...masks }, ...unit },
+    notes: warnings.map((warning) => `warning: ${warning}`),
+  };
 }
 
 function whyOtherProgram(prepared: ValueMap, head: Readonly<Record<string, unknown>>): string | undefined {

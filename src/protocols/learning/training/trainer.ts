@@ -275,7 +275,9 @@ export function modelOfTrainer(
       isTiedTwice: origin?.tiedTwice === true,
     });
     const config = origin?.trainerConfig;
-    return config === undefined ? first : { ...first, model: { ...first.model, config } };
+    const { programName } = reply.head;
+    const named = typeof programName === 'string' && { programName };
+    return { ...first, model: { ...first.model, ...(config && { config }), ...named } };
   } catch (error) {
     if (error instanceof TaskRefused) throw new SectionRefused(error.message, ['trainer']);
     throw error;

@@ -32,7 +32,7 @@ export async function answerTraining(
   const request = readRequest(data);
   if (request === undefined) {
     throw new CommandRefused(
-      `no training waits for approval at ${id}: a running node asks if its policy has approval: required`,
+      `no training waits for approval at ${id}: a running node asks if its policy has approval: required, or submittedCode: ask`,
     );
   }
 

@@ -43,10 +43,11 @@ function addTrainingCommands(node: Command, { terminal }: Surroundings, end: (ex
     });
   };
   declare('submit', ['queue a training', 'next.yaml'], ['and wait for its end', 'next.yaml --wait'])
-    .description('prepare a scenario here, and queue it as the next training')
+    .description('prepare a scenario here, and queue it with its code as the next training')
     .argument('<scenario>', 'a scenario file; the roster takes the place of its nodes')
     .option('--set <path=value>', 'replaces one value of the scenario; may be repeated')
     .option('--with-attackers', 'submit it although it makes nodes misbehave, for a drill')
+    .option('--without-code', 'send no files of code, because every node has them installed')
     .option('--wait', 'wait until it has ended')
     .option(...asJson);
   declare('list', ['show all trainings', ''], ['the same for a program', '--json'])

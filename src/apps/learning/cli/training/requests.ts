@@ -35,10 +35,13 @@ import {
   withoutRunKeys,
   wordsOf,
 } from '../../trainings/submission.ts';
+import { digestOfCode } from '../../trainings/submitted-code.ts';
+import { packCode } from './pack-code.ts';
 
 export interface TrainingFlags {
   readonly set?: readonly string[];
   readonly withAttackers?: boolean;
+  readonly withoutCode?: boolean;
   readonly wait?: boolean;
   readonly force?: boolean;
   readonly json?: boolean;
@@ -68,7 +71,7 @@ export async function submit(command: TrainingCommand): Promise<number> {
 async function prepare(
   file: string,
   { nodes, placing }: { readonly nodes: readonly NodeId[]; readonly placing?: string },
-  { flags: { set = [], withAttackers = false }, terminal }: TrainingCommand,
+  { flags: { set = [], withAttackers = false, withoutCode = false }, terminal }: TrainingCommand,
 ): Promise<{ readonly words: ValueMap; readonly summary: Uint8Array | undefined }> {
   const read = await readText(file);
   if (read.kind === 'refused') throw new TrainingRefused(read.problems);
@@ -89,10 +92,16 @@ async function prepare(
   const dishonest = withAttackers ? undefined : whyNotHonest(loaded);
   if (dishonest !== undefined) throw new CommandRefused(dishonest);
   for (const warning of listMisbehaviourWarnings(loaded)) terminal.words(warning);
+  const code = withoutCode ? undefined : packCode(words, file);
+  if (code !== undefined) {
+    terminal.words(
+      printable(`Every node gets ${Object.keys(code.files).join(', ')}, with the digest ${digestOfCode(code)}.`),
+    );
+  }
   const placed = { ...loaded, place: written.place };
   const warn = (warning: string): void => terminal.words(warning);
   const summary = await makeSummary(placed, dataFoldersOf(terminal.environment), terminal.interrupted, warn);
-  return { words: withResolvedDefaults(words, loaded), summary };
+  return { words: { ...withResolvedDefaults(words, loaded), ...(code && { code }) }, summary };
 }
 
 async function load(file: string, text: string, overrides: readonly string[]): Promise<LoadedScenario> {

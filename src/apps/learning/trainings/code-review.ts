@@ -1,0 +1,122 @@
+/** What the owner of a site reads before approving submitted code. It follows from text and data alone, and runs nothing. */
+import { join } from 'node:path';
+import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
+import * as Schema from 'effect/Schema';
+import { compareText } from '../../../kernel/ids.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
+import type { DataSummary } from '../../../live/service/data/data-summary.ts';
+import { bindFigures, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { Model, parameterCount } from '../../../ml/models/models.ts';
+import { Algorithm } from '../../../ml/strategies/algorithm.ts';
+import { noisesMetrics, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
+import { trainingWays } from '../../../protocols/learning/training/site-options.ts';
+import { readNodeFile, writeNodeFile } from '../node/node-files.ts';
+import { digestOfCode, writeCode, type SubmittedCode } from './submitted-code.ts';
+
+const ApprovedCode = Schema.Struct({ format: Schema.Literal(1), files: Schema.Record(Schema.String, Schema.String) });
+
+const approvedPathIn = (nodeFolder: string): string => join(nodeFolder, 'trainings', 'approved-code.json');
+
+/** Keeps approved code, so that the next request can show what has changed. */
+export function rememberApproved(nodeFolder: string, { files }: SubmittedCode): void {
+  writeNodeFile(approvedPathIn(nodeFolder), { files });
+}
+
+/** Beyond so many changed lines, a file is shown whole, because comparing takes the square of that number. */
+const changedLinesMax = 2_000;
+
+function showFile(path: string, text: string, before: string | undefined): string[] {
+  if (text === before) return [`${path} is unchanged.`];
+  const options = { maxEditLength: changedLinesMax, headerOptions: FILE_HEADERS_ONLY };
+  const patch = before && createTwoFilesPatch(`${path} as approved`, path, before, text, undefined, undefined, options);
+  if (patch) return [`${path} has changed:`, ...patch.trimEnd().split(/\r?\n/u)];
+  return [
+    `${path} is ${before === undefined ? 'new' : 'rewritten'}:`,
+    ...text
+      .trimEnd()
+      .split(/\r?\n/u)
+      .map((line) => `  | ${line}`),
+  ];
+}
+
+function describeFiles(nodeFolder: string, code: SubmittedCode): string[] {
+  const earlier = readNodeFile(approvedPathIn(nodeFolder), ApprovedCode, 'remove this file');
+  const before = new Map(Object.entries(earlier?.files ?? {}));
+  const paths = Object.keys(code.files).sort(compareText);
+  const { packages = [] } = code;
+  return [
+    `It brings ${counted(paths.length, 'file')} of code, with the digest ${digestOfCode(code)}.`,
+    `A copy for your editor is in ${writeCode(nodeFolder, code)}.`,
+    earlier === undefined
+      ? 'You have approved no code before.'
+      : `The last code that you approved had the digest ${digestOfCode(earlier)}.`,
+    ...paths.flatMap((path) => showFile(path, code.files[path]!, before.get(path))),
+    ...[...before.keys()].filter((path) => !paths.includes(path)).map((path) => `${path} is gone.`),
+    ...(packages.length > 0 ? [`It imports these npm packages of this machine: ${packages.join(', ')}.`] : []),
+  ];
+}
+
+/** The part of a prepared section that decides what leaves a site. The site holds the training to it. */
+const Released = Schema.Struct({
+  model: Schema.Unknown,
+  strategy: Schema.optionalKey(Schema.Struct({ algorithm: Schema.optionalKey(Algorithm) })),
+  secureAggregation: Schema.optionalKey(Schema.Struct({ threshold: Schema.Int })),
+  privacy: Schema.optionalKey(
+    Schema.Struct({ mechanism: Schema.String, epsilon: Schema.Finite, mock: Schema.optionalKey(Schema.Boolean) }),
+  ),
+  siteMetrics: Schema.optionalKey(Schema.Literals(['shared', 'noised', 'local'])),
+});
+type Released = typeof Released.Type;
+
+function describeValues({ model, strategy }: Released): string {
+  const ofModel = Schema.is(Model)(model)
+    ? `the shape of the model, ${counted(parameterCount(model), 'number')}`
+    : 'the shape of the model';
+  const { sums = [], replies = [] } = strategy?.algorithm ?? {};
+  if (replies.length > 0) return `Single replies of any shape and size: ${replies.join(', ')}.`;
+  if (sums.length === 0) return `An update in ${ofModel}.`;
+  return `Parts of sums: ${sums.map(({ name, shape }) => `${name} (${shape === 'model' ? ofModel : JSON.stringify(shape)})`).join('; ')}.`;
+}
+
+function describeNoise({ privacy }: Released): string {
+  if (privacy === undefined || privacy.mock === true) return 'They have no noise.';
+  const source = privacy.mechanism === 'dp-sgd' ? 'this site adds all of it' : 'each site adds a part';
+  return `They have the noise of ${privacy.mechanism}, with an ε of up to ${privacy.epsilon}: ${source}.`;
+}
+
+function describeFigures(section: Released, policy: SitePolicy): string {
+  if (noisesMetrics(section)) return 'A noised score of the last model.';
+  const { metrics } = bindFigures(policy, section.strategy?.algorithm !== undefined);
+  if (!sharesMetrics(section) || metrics?.length === 0) return 'No figures.';
+  const figures = metrics?.join(', ') ?? 'the loss, the accuracy and any others that the code reports';
+  return `These figures, with their counts of rows and without masks: ${figures}.`;
+}
+
+function describeReleases(sections: DataSummary['sections'], policy: SitePolicy): string[] {
+  const section: unknown = trainingWays.map(({ key }) => sections[key]).find((one) => one !== undefined);
+  if (!Schema.is(Released)(section)) return ['The training does not state what will leave this site.'];
+  const masks = section.secureAggregation;
+  const lines = [
+    describeValues(section),
+    masks === undefined
+      ? "They have no masks: other nodes see this site's own values."
+      : `They have masks: aggregators see only totals of at least ${masks.threshold} sites.`,
+    describeNoise(section),
+    describeFigures(section, policy),
+  ];
+  return ['This will leave the site in each round:', ...lines.map((line) => `  ${line}`)];
+}
+
+/** The lines of a request for approval. `sections` are those of the training's summary. Throws `FolderRefused`. */
+export function describeCode(
+  nodeFolder: string,
+  code: SubmittedCode,
+  sections: DataSummary['sections'],
+  policy: SitePolicy,
+): string[] {
+  return [
+    ...describeFiles(nodeFolder, code),
+    ...describeReleases(sections, policy),
+    'Your approval is the only guard. Orrery is no sandbox: approved code can read and send whatever this node can.',
+  ];
+}
