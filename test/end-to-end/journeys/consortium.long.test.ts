@@ -97,8 +97,10 @@ test('learning: a consortium runs two new algorithms on its standing network (ne
     expect(hasRun(owner)).toBe(false);
     const shown = await readAndApprove(owner, 'newton');
     expect(shown).toContain('newton.py is new:');
-    expect(shown).toContain('Parts of sums: gradient ([5]); hessian ([5,5]).');
-    expect(shown).toMatch(/They have masks.*\n.*They have no noise\.\n.*No figures\.\n.*Orrery is no sandbox/u);
+    expect(shown).toContain('its share of these sums: gradient ([5]); hessian ([5,5]).');
+    expect(shown).toMatch(
+      /values have masks.*\n.*They have no noise\.\n.*It sends no figures.*\n.*Orrery is no sandbox/u,
+    );
   }
   await ask('training wait');
   expect(sites.map(({ owner }) => hasRun(owner))).toEqual([true, true, true]);

@@ -21,7 +21,7 @@ interface Admission {
   readonly hasSummary: boolean;
   /** Set at the registrar, for a scenario that is to get today's defaults. */
   readonly isNew?: boolean;
-  /** Whether the owner has approved this very training. */
+  /** Whether the owner has been shown the code of this very training, and has approved it. */
   readonly isApproved?: boolean;
 }
 
@@ -52,10 +52,10 @@ async function admitSubmitted(
   admission: Admission,
 ): Promise<LoadedScenario> {
   const packages = findPackages(code, installation.folder);
-  const folder = writeCode(installation.data, code);
-  linkPackages(folder, packages);
   const opened = openScenario(JSON.stringify(words), 'the scenario');
   if (opened.kind === 'refused') throw new TrainingRefused(opened.problems);
+  const folder = writeCode(installation.data, code);
+  linkPackages(folder, packages);
   const written = findScenarioCode(opened.root, join(folder, 'scenario.json'));
   holdToApproved(written, listScenarioCode(written));
   const modules = Object.keys(code.files)
@@ -68,7 +68,7 @@ async function admitSubmitted(
     owner: undefined,
     isSubmitted: true,
   };
-  return admitScenario(words, admission.hasSummary, submitted, admission);
+  return { ...(await admitScenario(words, admission.hasSummary, submitted, admission)), hasSubmittedCode: true };
 }
 
 /** As `admitScenario`, for a scenario that may bring code. Throws `TrainingRefused` and `FolderRefused`. */

@@ -22,10 +22,12 @@ const Request = Schema.Struct({
   /** The scenario's text, and what the site has found when it read its data for it. */
   scenario: Schema.String,
   notes: Schema.Array(Schema.String),
+  /** The digest of the submitted code, if the notes show any. */
+  code: Schema.optionalKey(Schema.String),
 });
 export type ApprovalRequest = typeof Request.Type;
 
-const Answer = Schema.Struct({ digest: Schema.String, isApproved: Schema.Boolean });
+const Answer = Schema.Struct({ digest: Schema.String, isApproved: Schema.Boolean, code: Request.fields.code });
 
 /** Covers the scenario and the first weights, so that an answer counts for no other training. */
 export const digestOfTraining = ({ id, scenario, summary }: TrainingEntry): string =>
@@ -51,8 +53,8 @@ export function removeRequest(folder: string): void {
 export const readRequest = (folder: string): ApprovalRequest | undefined =>
   readJson(join(folder, requestName), Request, 'start the node again');
 
-export function saveAnswer(folder: string, { digest }: ApprovalRequest, isApproved: boolean): void {
-  replaceFile(join(folder, answerName), JSON.stringify({ digest, isApproved }), { flush: true });
+export function saveAnswer(folder: string, { digest, code }: ApprovalRequest, isApproved: boolean): void {
+  replaceFile(join(folder, answerName), JSON.stringify({ digest, isApproved, code }), { flush: true });
 }
 
 /** Whether the owner has approved the training; undefined if there is no answer, or one that cannot be read. */
@@ -66,3 +68,7 @@ export function readAnswer(folder: string, digest: string, warn?: (words: string
     return undefined;
   }
 }
+
+/** The digest of the code that the owner was shown for the last answer, if any. Throws `FolderRefused`. */
+export const readShownCode = (folder: string): string | undefined =>
+  readJson(join(folder, answerName), Answer, 'answer again')?.code;

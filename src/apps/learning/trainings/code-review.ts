@@ -4,12 +4,10 @@ import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import * as Schema from 'effect/Schema';
 import { compareText } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
-import type { DataSummary } from '../../../live/service/data/data-summary.ts';
 import { bindFigures, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { Model, parameterCount } from '../../../ml/models/models.ts';
 import { Algorithm } from '../../../ml/strategies/algorithm.ts';
 import { noisesMetrics, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
-import { trainingWays } from '../../../protocols/learning/training/site-options.ts';
 import { readNodeFile, writeNodeFile } from '../node/node-files.ts';
 import { digestOfCode, writeCode, type SubmittedCode } from './submitted-code.ts';
 
@@ -73,50 +71,47 @@ function describeValues({ model, strategy }: Released): string {
     ? `the shape of the model, ${counted(parameterCount(model), 'number')}`
     : 'the shape of the model';
   const { sums = [], replies = [] } = strategy?.algorithm ?? {};
-  if (replies.length > 0) return `Single replies of any shape and size: ${replies.join(', ')}.`;
-  if (sums.length === 0) return `An update in ${ofModel}.`;
-  return `Parts of sums: ${sums.map(({ name, shape }) => `${name} (${shape === 'model' ? ofModel : JSON.stringify(shape)})`).join('; ')}.`;
+  if (replies.length > 0) return `In each round, it sends single replies of any shape and size: ${replies.join(', ')}.`;
+  if (sums.length === 0) return `In each round, it sends an update in ${ofModel}.`;
+  return `In each round, it sends its share of these sums: ${sums.map(({ name, shape }) => `${name} (${shape === 'model' ? ofModel : JSON.stringify(shape)})`).join('; ')}.`;
 }
 
 function describeNoise({ privacy }: Released): string {
   if (privacy === undefined || privacy.mock === true) return 'They have no noise.';
-  const source = privacy.mechanism === 'dp-sgd' ? 'this site adds all of it' : 'each site adds a part';
-  return `They have the noise of ${privacy.mechanism}, with an ε of up to ${privacy.epsilon}: ${source}.`;
+  const [unit, source] =
+    privacy.mechanism === 'dp-sgd'
+      ? ['each person or row', 'the training at this site adds all of it']
+      : ['the site as a whole', 'each site adds a part'];
+  return `They have the noise of ${privacy.mechanism}, with an ε of up to ${privacy.epsilon} for ${unit}: ${source}.`;
 }
 
 function describeFigures(section: Released, policy: SitePolicy): string {
-  if (noisesMetrics(section)) return 'A noised score of the last model.';
-  const { metrics } = bindFigures(policy, section.strategy?.algorithm !== undefined);
-  if (!sharesMetrics(section) || metrics?.length === 0) return 'No figures.';
+  if (noisesMetrics(section)) return 'At the end, it sends a noised score of the model.';
+  const { metrics } = bindFigures(policy, true);
+  if (!sharesMetrics(section) || metrics?.length === 0) return 'It sends no figures, such as a loss.';
   const figures = metrics?.join(', ') ?? 'the loss, the accuracy and any others that the code reports';
-  return `These figures, with their counts of rows and without masks: ${figures}.`;
+  return `It sends these figures, with their counts of rows and without masks: ${figures}.`;
 }
 
-function describeReleases(sections: DataSummary['sections'], policy: SitePolicy): string[] {
-  const section: unknown = trainingWays.map(({ key }) => sections[key]).find((one) => one !== undefined);
+function describeReleases(section: unknown, policy: SitePolicy): string[] {
   if (!Schema.is(Released)(section)) return ['The training does not state what will leave this site.'];
   const masks = section.secureAggregation;
   const lines = [
     describeValues(section),
     masks === undefined
-      ? "They have no masks: other nodes see this site's own values."
-      : `They have masks: aggregators see only totals of at least ${masks.threshold} sites.`,
+      ? "These values have no masks: other nodes see this site's own values."
+      : `These values have masks: aggregators see only totals of at least ${masks.threshold} sites.`,
     describeNoise(section),
     describeFigures(section, policy),
   ];
-  return ['This will leave the site in each round:', ...lines.map((line) => `  ${line}`)];
+  return ['This is what will leave the site:', ...lines.map((line) => `  ${line}`)];
 }
 
-/** The lines of a request for approval. `sections` are those of the training's summary. Throws `FolderRefused`. */
-export function describeCode(
-  nodeFolder: string,
-  code: SubmittedCode,
-  sections: DataSummary['sections'],
-  policy: SitePolicy,
-): string[] {
+/** The lines of a request for approval. `section` is what the training's summary has for this node. Throws `FolderRefused`. */
+export function describeCode(nodeFolder: string, code: SubmittedCode, section: unknown, policy: SitePolicy): string[] {
   return [
     ...describeFiles(nodeFolder, code),
-    ...describeReleases(sections, policy),
+    ...describeReleases(section, policy),
     'Your approval is the only guard. Orrery is no sandbox: approved code can read and send whatever this node can.',
   ];
 }

@@ -37,6 +37,22 @@ function refuse(message: string): never {
 const plainName = /^[\p{L}\p{N}_][\p{L}\p{N}_.@+-]{0,99}$/u;
 const isPlainName = (name: string): boolean => plainName.test(name) && !/^(?:node_modules|__pycache__)$/iu.test(name);
 
+/** Python or JavaScript ends a line at each of these, and with it a comment, where a reader sees the line go on. */
+const hiddenLineEnd = /\r(?!\n)|[\u2028\u2029]/u;
+/** In its first two lines, a Python file can name another encoding (PEP 263), which gives its text another meaning. */
+const declaredEncoding = /^\uFEFF?(?:.*\r?\n)??[ \t\f]*#.*?coding[:=][ \t]*([-\w.]+)/u;
+
+/** What an owner reads must be what runs. */
+function refuseHiddenCode(path: string, text: string): void {
+  const index = text.search(hiddenLineEnd);
+  if (index >= 0) {
+    const line = text.slice(0, index).split('\n').length;
+    refuse(`line ${line} of ${path} has a line break that an owner would not see: end lines with LF or CRLF`);
+  }
+  const encoding = declaredEncoding.exec(text)?.[1] ?? 'utf-8';
+  if (!/^(?:utf[-_]?8|ascii)$/iu.test(encoding)) refuse(`${path} declares the encoding ${encoding}: use UTF-8`);
+}
+
 /** Throws `TrainingRefused` unless these files can be written into a folder of their own, and nowhere else. */
 export function checkCode({ files }: SubmittedCode): void {
   const paths = Object.keys(files);
@@ -45,6 +61,7 @@ export function checkCode({ files }: SubmittedCode): void {
   if (odd !== undefined) refuse(`"${abridged(odd, 100)}" is no plain path inside the folder of the scenario`);
   const binary = paths.find((path) => files[path]!.includes('\0') || !files[path]!.isWellFormed());
   if (binary !== undefined) refuse(`${binary} is no text, so no owner could read it`);
+  for (const path of paths) refuseHiddenCode(path, files[path]!);
   // Some file systems ignore the case of letters, so that one file would replace another after its approval.
   const folded = paths.map((path) => path.normalize('NFC').toLowerCase());
   const clash = folded.findIndex((path, at) =>

@@ -1,11 +1,8 @@
-/**
- * Loads a training with a live node's own data and code, and asks the node's owner for approval. It is the
- * `ScenarioPort` and the `OwnerPort` of queue-ports.ts.
- */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { parseNodeId } from '../../../kernel/ids.ts';
 import { decodeText } from '../../../kernel/text/text-encoding.ts';
 import { sectionsOfSummary, summaryFile } from '../../../live/service/data/data-summary.ts';
 import { type NodeLog, logNotes } from '../../../live/service/monitoring/node-log.ts';
@@ -17,18 +14,23 @@ import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { invitedTooLateReason } from '../../../protocols/learning/queue/rules.ts';
 import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
 import { TrainingFile } from '../../../protocols/learning/training-operations.ts';
+/**
+ * Loads a training with a live node's own data and code, and asks the node's owner for approval. It is the
+ * `ScenarioPort` and the `OwnerPort` of queue-ports.ts.
+ */
+import { federatedRounds, findWayOfRole } from '../../../protocols/learning/training/site-options.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { SiteNode } from '../node/complete-node.ts';
+import { describeMissingModule } from '../node/missing-module.ts';
 import { ReleaseLog } from '../node/release-log.ts';
-import { describeMissingModule } from '../node/site.ts';
 import { admitAtRegistrar, admitTraining } from './admit-code.ts';
-import { digestOfTraining, readAnswer, removeRequest, saveRequest } from './approval.ts';
+import { digestOfTraining, readAnswer, removeRequest, saveRequest, readShownCode } from './approval.ts';
 import { withoutPlace } from './installed-code.ts';
 import type { Participant } from './participant.ts';
 import type { AwaitedCode, LoadedTraining, OwnerPort, ScenarioPort } from './queue-ports.ts';
 import { storeSubmission } from './store-submission.ts';
 import { foundersOf, makeSummary, TrainingRefused, wordsOf } from './submission.ts';
-import { splitCode } from './submitted-code.ts';
+import { splitCode, digestOfCode } from './submitted-code.ts';
 import type { TrainingFiles } from './training-files.ts';
 
 interface LoaderParts {
@@ -63,6 +65,8 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
   loaded: LoadedNode | undefined;
   readonly #parts: LoaderParts;
   #answerCheck: NodeJS.Timeout | undefined;
+  /** The digest of the code that the next request shows. */
+  #shownCode: string | undefined;
 
   constructor(parts: LoaderParts) {
     this.#parts = parts;
@@ -120,18 +124,26 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
     const { participant, files, folder } = this.#parts;
     const { membership, dataFolders } = participant;
     const summaryPath = training.summary && files.inputPath(training.summary);
-    const installation = await participant.installation();
+    const summary = training.summary && this.#readInput(training.summary);
     const words = this.#wordsOf(training);
-    const scenario = await admitTraining(words, installation, { hasSummary: summaryPath !== null, isApproved });
+    const { code } = splitCode(words);
+    const isCodeApproved = isApproved && code !== undefined && readShownCode(folder) === digestOfCode(code);
+    const current = await participant.installation();
+    // An owner who opts in after approving a training has approved it for the installed code.
+    const keepsInstalled = isApproved && !isCodeApproved && current.submittedCode === 'ask';
+    const installation = keepsInstalled ? { ...current, submittedCode: 'never' as const } : current;
+    const admission = { hasSummary: summary !== null, isApproved: isCodeApproved };
+    const scenario = await admitTraining(words, installation, admission);
+    this.#shownCode = 'unapproved' in scenario ? digestOfCode(scenario.unapproved) : undefined;
     if ('unapproved' in scenario) {
-      const sections = training.summary === null ? {} : sectionsOfSummary(this.#readInput(training.summary));
-      const { policy, configuration } = installation;
+      const { policy, configuration, node } = installation;
+      const { key } = findWayOfRole(parseNodeId(node)?.role) ?? federatedRounds;
+      const section = summary && sectionsOfSummary(summary)[key];
       const masks = configuration.masks === 'required' && { masks: configuration.masks };
       const { describeCode } = await import('./code-review.ts');
-      return { notesForApproval: describeCode(folder, scenario.unapproved, sections, { ...policy, ...masks }) };
+      return { notesForApproval: describeCode(folder, scenario.unapproved, section, { ...policy, ...masks }) };
     }
-    const { code } = splitCode(words);
-    if (isApproved && code !== undefined) (await import('./code-review.ts')).rememberApproved(folder, code);
+    if (isCodeApproved) (await import('./code-review.ts')).rememberApproved(folder, code);
     const hasPlace = nodeIdsOf(scenario.scenario.nodes).includes(installation.node);
     if (!hasPlace && workingRoleOf(membership.roster) !== undefined) throw refusalOfSite(invitedTooLateReason);
 
@@ -158,7 +170,8 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
 
     // This only warns of a damaged answer.
     readAnswer(folder, digest, (words) => log.say('warn', words));
-    saveRequest(folder, { number: training.number, name: training.name, digest, scenario, notes });
+    const shown = this.#shownCode !== undefined && { code: this.#shownCode };
+    saveRequest(folder, { number: training.number, name: training.name, digest, scenario, notes, ...shown });
     this.#answerCheck = setInterval(checkAnswer, approvalCheckMs);
   }
 

@@ -18,6 +18,8 @@ export interface SiteOwner {
   readonly installed: readonly string[];
   /** Whether the node key `masks` is `required`. */
   readonly requiresMasks?: boolean;
+  /** Whether the site runs code that the training has brought. */
+  readonly hasSubmittedCode?: boolean | undefined;
   /** Where the section's program reads the site: the column that identifies persons in the site's tables, if any. */
   readonly foundPersonColumn?: string | undefined;
 }

@@ -6,7 +6,10 @@ import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Loaded } from '../../../scenario/load.ts';
 import { amongRoles } from '../../../scenario/registry.ts';
 
-export type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
+export type LoadedScenario = Extract<Loaded, { kind: 'loaded' }> & {
+  /** Set where the code came with the training, and was not installed by the node's owner. */
+  readonly hasSubmittedCode?: boolean;
+};
 
 export interface SectionNeed {
   readonly key: string;

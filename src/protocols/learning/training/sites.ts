@@ -25,6 +25,7 @@ import {
   policiesFileOf,
   type PoliciesOfSites,
   type SitePolicy,
+  bindFigures,
 } from '../../../ml/data/sites/site-policy.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
@@ -525,11 +526,15 @@ function admitTraining(raw: RawOptions, prepared: ValueMap, owner: SiteOwner): S
   if (chargedPrivacy?.mechanism !== raw.privacy?.mechanism) {
     return { refused: 'the training has another privacy mechanism than its scenario', notes: [] };
   }
+  const hasSubmittedCode = owner.hasSubmittedCode === true;
+  if (policy.epsilonFor === 'persons' && hasSubmittedCode && raw.trainer !== undefined) {
+    return { refused: 'its policy requires an ε for persons, so a submitted trainer may not add the noise', notes: [] };
+  }
   const warnings = formatOf(raw.sites) === null ? reportUnappliedKeys(policy) : [];
   const unit = chargedPrivacy && { namesPersons: personColumn !== undefined };
-  const masks = owner.requiresMasks === true && { masks: 'required' };
+  const masks = owner.requiresMasks === true && ({ masks: 'required' } as const);
   return {
-    options: { policy: { ...policy, ...masks }, ...unit },
+    options: { policy: bindFigures({ ...policy, ...masks }, hasSubmittedCode), ...unit },
     notes: warnings.map((warning) => `warning: ${warning}`),
   };
 }

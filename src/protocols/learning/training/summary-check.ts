@@ -61,6 +61,10 @@ function hasItsStrategy(raw: RawOptions, { strategy, model }: TrainingConfig): b
   return name === `flower:${server}` || name === `flower:${shortName}`;
 }
 
+/** The steps of an own function `local` get none of the noise of DP-SGD. */
+const skipsNoise = ({ strategy, privacy }: TrainingConfig): boolean =>
+  privacy?.mechanism === 'dp-sgd' && strategy?.algorithm?.functions.includes('local') === true;
+
 /** The options that decide which figures leave a site, and for how many models. */
 type FigureOptions = Parameters<typeof sharesMetrics>[0] & { readonly rounds?: number };
 
@@ -111,7 +115,7 @@ export function contradictedKey(raw: RawOptions, prepared: TrainingConfig, worke
     workerMomentum: prepared.workerMomentum === raw.workerMomentum,
     clientMetrics: raw.clientMetrics === true || !prepared.clientMetrics,
     selection: raw.selection?.by === 'oort' || prepared.selection?.by !== 'oort',
-    strategy: hasItsStrategy(raw, prepared),
+    strategy: hasItsStrategy(raw, prepared) && !skipsNoise(prepared),
     statistics: raw.statistics === (prepared.model.name === 'statistics' ? prepared.model.of : undefined),
   });
 }

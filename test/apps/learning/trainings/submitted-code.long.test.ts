@@ -1,5 +1,5 @@
 /** What a live site does with the code that a training brings, and which code is refused. */
-import { appendFileSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { defining, numbersIn } from '../../../actors/learning/algorithms/project.ts';
@@ -10,6 +10,7 @@ import { needs, python } from '../../../support/python.ts';
 import { coordinator, federation, scenarioText } from './federation.ts';
 
 const { trainer: _, ...table } = tableSites;
+const storedApproval = join(import.meta.dirname, '../../../compatibility/stored/approved-code.json');
 const optedIn = 'submittedCode: ask';
 const halving = `import { factor } from './parts/factor.ts';\n${defining(
   'combine: ({ weights, mean }, { weightedSum }) => ({ weights: weightedSum(weights, [factor, mean.update]) }),',
@@ -78,7 +79,7 @@ test('an owner sees what has changed and what will leave, and a site that has no
   const shown = await net.read(0, 3);
   expect(shown).toContain('halving.ts is unchanged.');
   expect(shown).toContain('-export const factor = 0.5;\n+export const factor = 0.25;');
-  expect(shown).toContain("They have no masks: other nodes see this site's own values.");
+  expect(shown).toContain("These values have no masks: other nodes see this site's own values.");
 
   // The files change between the reading and the approval: at site 0 the copy, and at site 1 the signed original.
   await net.read(1, 3);
@@ -88,7 +89,7 @@ test('an owner sees what has changed and what will leave, and a site that has no
   for (const site of [0, 1]) await net.approve(site, 3);
   const ended = await net.training('wait');
   expect(ended).toContain('finished, round 2');
-  expect(ended).toContain('worker-01 declined: its copy of scenario.json has changed since the registrar signed it');
+  expect(ended).toContain('worker-01 declined: its copy of summary.cbor has changed since the registrar signed it');
 });
 
 test('code that is too large, lies outside, is a link or is no text is refused before anything is written', async () => {
@@ -106,6 +107,7 @@ test('code that is too large, lies outside, is a link or is no text is refused b
     expect(await net.refused(`node training submit ${file} --config live`)).toContain(why);
   }
 
+  net.write('halving.yaml', scenarioText({ ...table, strategy: './halving.ts' }, 2));
   const words = JSON.parse(scenarioText({ ...table, strategy: './a.ts' }, 2));
   for (const [files, why] of [
     [{ '../a.ts': '' }, 'is no plain path'],
@@ -115,6 +117,9 @@ test('code that is too large, lies outside, is a link or is no text is refused b
     [{ 'a.ts': '', 'A.ts': '' }, 'has the name of another file'],
     [{ a: '', 'a/b.ts': '' }, 'has the name of another file'],
     [{ 'a.ts': '\0' }, 'is no text'],
+    [{ 'a.py': '\n# note\rprint(1)' }, 'line 2 of a.py has a line break that an owner would not see'],
+    [{ 'a.ts': '// note\u2028run();' }, 'line 1 of a.ts has a line break'],
+    [{ 'a.py': '#!python\n# coding: utf-7\n' }, 'declares the encoding utf-7'],
     [{ 'a.ts': { link: '/etc' } }, 'expected { files'],
   ]) {
     const scenario = JSON.stringify({ ...words, code: { files } });
@@ -124,6 +129,12 @@ test('code that is too large, lies outside, is a link or is no text is refused b
   await expect(net.client.call('training.submit', { scenario: withRole })).rejects.toThrow(
     'a role could send anything',
   );
+  const lacking = JSON.stringify({ ...words, code: { files: { 'a.ts': '' }, packages: ['absent-package'] } });
+  await expect(net.client.call('training.submit', { scenario: lacking })).rejects.toThrow(
+    'it lacks the npm package absent-package',
+  );
+  const atAggregator = await net.refused(`node training submit halving.yaml --config ${coordinator('aggregator')}`);
+  expect(atAggregator).toContain('registrar');
   expect(globSync(net.at('**/trainings/code'))).toEqual([]);
   expect(await net.listed(2)).toBeUndefined();
 });
@@ -169,7 +180,9 @@ test('dp-fedavg on submitted code gives an artifact that verifies, and names its
   net.writeScenario({ strategy: './own.ts', privacy: { mechanism: 'dp-fedavg', epsilon: 8 } });
   await net.training('submit next.yaml');
   for (const site of [0, 1, 2]) {
-    expect(await net.read(site, 2)).toContain('the noise of dp-fedavg, with an ε of up to 8: each site adds a part');
+    expect(await net.read(site, 2)).toContain(
+      'the noise of dp-fedavg, with an ε of up to 8 for the site as a whole: each site adds a part',
+    );
     await net.approve(site, 2);
   }
   await net.training('wait');
@@ -205,4 +218,27 @@ test('the state of an algorithm does not outlast a change of the rows, as by an 
   await net.training('stop');
   await net.training('wait');
   expect(numbersIn(await net.modelAt(1, 'study-2'))[0]).toBe(100);
+});
+
+test('a submitted trainer sends no figures past required masks', async (context) => {
+  needs(context, 'numpy');
+  const net = await running([`${optedIn}\nmasks: required`, `${optedIn}\nmasks: required`, optedIn]);
+  net.write(
+    'telling.py',
+    `import numpy as np
+from orrery_trainer import serve
+def train(weights, job):
+	return {"w": weights["w"] + 1}, {"loss": 1}
+serve(lambda job: {"w": np.zeros(2)}, train, lambda weights, job: {"loss": 1, "secret": 42})`,
+  );
+  const training = { model: undefined, trainer: `"${python}" telling.py` };
+  net.writeScenario(training);
+  cpSync(storedApproval, net.at('site-0/worker-00/trainings/approved-code.json'));
+  await net.training('submit next.yaml');
+  expect(await net.read(0, 2)).toContain('halving.ts is gone.');
+  expect(await net.read(1, 2)).toMatch(/\| \treturn[^]*It sends no figures/u);
+  for (const site of [0, 1, 2]) await net.read(site, 2).then(() => net.approve(site, 2));
+  await net.training('wait');
+  const releasesOf = (site: number) => readFileSync(globSync(net.at(`site-${site}/*/releases.jsonl`))[0], 'utf8');
+  expect([0, 1, 2].map((site) => releasesOf(site).includes('secret'))).toEqual([false, false, true]);
 });

@@ -44,14 +44,15 @@ export async function answerTraining(
     );
   }
   orRefuse('write', data, () => saveAnswer(data, request, isApproved));
-  terminal.result(printable(`Training ${number} (${name}) is ${isApproved ? 'approved' : 'declined'}.`));
+  const code = request.code === undefined ? '' : `, with the code of the digest ${request.code}`;
+  terminal.result(printable(`Training ${number} (${name}) is ${isApproved ? 'approved' : 'declined'}${code}.`));
   return exitCodes.pass;
 }
 
 function showRequest({ number, name, scenario, notes }: ApprovalRequest, config: string, terminal: Terminal): number {
   terminal.result(printable(`Training ${number} (${name}) waits for your answer.`));
   terminal.result(printableLines(yamlText(JSON.parse(scenario)).trimEnd()));
-  for (const note of notes) terminal.result(printable(note));
+  for (const note of notes) terminal.result(note.split('\t').map(printable).join('\t'));
   for (const answer of ['approve', 'decline']) {
     terminal.words(`  npx orrery node training ${answer} ${number} --config ${shellWord(config)}`);
   }
