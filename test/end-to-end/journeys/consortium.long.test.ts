@@ -99,7 +99,7 @@ test('learning: a consortium runs two new algorithms on its standing network (ne
     expect(shown).toContain('newton.py is new:');
     expect(shown).toContain('its share of these sums: gradient ([5]); hessian ([5,5]).');
     expect(shown).toMatch(
-      /values have masks.*\n.*They have no noise\.\n.*It sends no figures.*\n.*Orrery is no sandbox/u,
+      /values have masks.*\n.*They have no noise\.\n.*It sends no figures.*\n.*If the code fails.*\n.*Orrery is no sandbox/u,
     );
   }
   await ask('training wait');

@@ -1,3 +1,9 @@
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
+import { present } from '../../../kernel/assert.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import type { VaultCall } from '../../../kernel/vault.ts';
 /**
  * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
  * answers the leader's requests for the secure sum.
@@ -6,12 +12,7 @@
  * it with `step.vault` and a ticket. The answer is the next event, and the chart's guards tell answers apart by the
  * ticket.
  */
-import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
-import { present } from '../../../kernel/assert.ts';
-import type { Value } from '../../../kernel/codec.ts';
-import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import type { VaultCall } from '../../../kernel/vault.ts';
+import { hasFunction } from '../../../ml/strategies/algorithm.ts';
 import { listUnreleased } from '../../../ml/tasks/task-blobs.ts';
 import { describePublicly } from '../../../ml/training/public-failures.ts';
 import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
@@ -226,12 +227,15 @@ export function publicFailureReason(event: EventOf<'computeFailed' | 'vaultRefus
  * learning rate with which one particular row makes the training fail. A visible failure would then reveal that row, in
  * spite of the noise of DP-FedAvg or the masks that the site's owner requires. Masks hide a zero update only if it
  * weighs as much as a real update, so the site must know its number of samples.
+ *
+ * Without noise, an own function `local` promises exact sums, which zeros would make wrong. So its failure shows.
  */
 export function hidesFailures({ options, requiresMasks }: WorkerContext): boolean {
   const isNoised = options.privacy?.mechanism === 'dp-fedavg';
   // Dealt rows are no secret, and their user is better served by the reason of a failure.
   if (options.sites === undefined) return isNoised && hasRealPersons(options.consent);
-  return isNoised || (requiresMasks === true && siteDataOf(options).samples > 0);
+  if (isNoised || hasFunction(options.strategy, 'local')) return isNoised;
+  return requiresMasks === true && siteDataOf(options).samples > 0;
 }
 
 /** Whether the round's training has failed at a worker that hides its failures. */

@@ -29,8 +29,11 @@ interface Admission {
 export type UnapprovedCode = { readonly unapproved: SubmittedCode };
 
 /** The refusal of a node that could load the training only with code which its owner does not take. */
-function refuseCode({ node }: Installation, ofInstalled: TrainingRefused): TrainingRefused {
+function refuseCode({ node, policyProblem }: Installation, ofInstalled: TrainingRefused): TrainingRefused {
   const problem = { at: { file: 'the scenario' }, path: '', message: takesNoCode(node) };
+  if (policyProblem !== undefined) {
+    return new TrainingRefused([{ ...problem, message: `${node} cannot use its policy`, output: [policyProblem] }]);
+  }
   return new TrainingRefused([problem, ...ofInstalled.problems]);
 }
 

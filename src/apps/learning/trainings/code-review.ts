@@ -6,18 +6,25 @@ import { compareText } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { bindFigures, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { Model, parameterCount } from '../../../ml/models/models.ts';
-import { Algorithm } from '../../../ml/strategies/algorithm.ts';
+import { Algorithm, hasFunction } from '../../../ml/strategies/algorithm.ts';
 import { noisesMetrics, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { readNodeFile, writeNodeFile } from '../node/node-files.ts';
 import { digestOfCode, writeCode, type SubmittedCode } from './submitted-code.ts';
 
-const ApprovedCode = Schema.Struct({ format: Schema.Literal(1), files: Schema.Record(Schema.String, Schema.String) });
+const ApprovedCode = Schema.Struct({
+  format: Schema.Literal(1),
+  files: Schema.Record(Schema.String, Schema.String),
+  scenario: Schema.optionalKey(Schema.String),
+});
+
+/** A training's code, and its scenario as YAML. */
+type Reviewed = { readonly code: SubmittedCode; readonly scenario: string };
 
 const approvedPathIn = (nodeFolder: string): string => join(nodeFolder, 'trainings', 'approved-code.json');
 
 /** Keeps approved code, so that the next request can show what has changed. */
-export function rememberApproved(nodeFolder: string, { files }: SubmittedCode): void {
-  writeNodeFile(approvedPathIn(nodeFolder), { files });
+export function rememberApproved(nodeFolder: string, { code, scenario }: Reviewed): void {
+  writeNodeFile(approvedPathIn(nodeFolder), { files: code.files, scenario });
 }
 
 /** Beyond so many changed lines, a file is shown whole, because comparing takes the square of that number. */
@@ -37,7 +44,7 @@ function showFile(path: string, text: string, before: string | undefined): strin
   ];
 }
 
-function describeFiles(nodeFolder: string, code: SubmittedCode): string[] {
+function describeFiles(nodeFolder: string, { code, scenario }: Reviewed): string[] {
   const earlier = readNodeFile(approvedPathIn(nodeFolder), ApprovedCode, 'remove this file');
   const before = new Map(Object.entries(earlier?.files ?? {}));
   const paths = Object.keys(code.files).sort(compareText);
@@ -48,6 +55,7 @@ function describeFiles(nodeFolder: string, code: SubmittedCode): string[] {
     earlier === undefined
       ? 'You have approved no code before.'
       : `The last code that you approved had the digest ${digestOfCode(earlier)}.`,
+    ...(earlier?.scenario === undefined ? [] : showFile('The scenario', scenario, earlier.scenario)),
     ...paths.flatMap((path) => showFile(path, code.files[path]!, before.get(path))),
     ...[...before.keys()].filter((path) => !paths.includes(path)).map((path) => `${path} is gone.`),
     ...(packages.length > 0 ? [`It imports these npm packages of this machine: ${packages.join(', ')}.`] : []),
@@ -93,6 +101,8 @@ function describeFigures(section: Released, policy: SitePolicy): string {
   return `It sends these figures, with their counts of rows and without masks: ${figures}.`;
 }
 
+const failureShows = 'If the code fails on its rows, the others learn that it has failed, and nothing more.';
+
 function describeReleases(section: unknown, policy: SitePolicy): string[] {
   if (!Schema.is(Released)(section)) return ['The training does not state what will leave this site.'];
   const masks = section.secureAggregation;
@@ -103,14 +113,15 @@ function describeReleases(section: unknown, policy: SitePolicy): string[] {
       : `These values have masks: aggregators see only totals of at least ${masks.threshold} sites.`,
     describeNoise(section),
     describeFigures(section, policy),
+    ...(hasFunction(section.strategy, 'local') && section.privacy === undefined ? [failureShows] : []),
   ];
   return ['This is what will leave the site:', ...lines.map((line) => `  ${line}`)];
 }
 
 /** The lines of a request for approval. `section` is what the training's summary has for this node. Throws `FolderRefused`. */
-export function describeCode(nodeFolder: string, code: SubmittedCode, section: unknown, policy: SitePolicy): string[] {
+export function describeCode(nodeFolder: string, reviewed: Reviewed, section: unknown, policy: SitePolicy): string[] {
   return [
-    ...describeFiles(nodeFolder, code),
+    ...describeFiles(nodeFolder, reviewed),
     ...describeReleases(section, policy),
     'Your approval is the only guard. Orrery is no sandbox: approved code can read and send whatever this node can.',
   ];

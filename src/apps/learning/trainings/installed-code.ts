@@ -39,6 +39,8 @@ export interface Installation extends Pick<LoadRequest, 'systems'> {
   readonly data: string;
   /** Whether the node takes code that a training brings. Only the coordinator's nodes take it `always`. */
   readonly submittedCode: 'never' | 'ask' | 'always';
+  /** Why the node's policy cannot be read. Such a node takes no code. */
+  readonly policyProblem?: string | undefined;
   /** Set where `folder` and `trainer` are those of such code. */
   readonly isSubmitted?: boolean;
 }

@@ -69,7 +69,7 @@ export async function loadParticipant(
     const current = await withCurrentSettings(configuration, request, isBesideWorker(configuration.id, deployed));
     const { id: node, trainer = [], site } = current;
     const { data } = current;
-    const policy = await readPolicy(current);
+    const { policy, policyProblem } = await readPolicy(current);
     const owner = isSite ? { data, approvedDigests: policy.roles ?? [] } : undefined;
     const submittedCode = membership.isRegistrar ? 'always' : (policy.submittedCode ?? (isSite ? 'never' : 'always'));
     return {
@@ -81,6 +81,7 @@ export async function loadParticipant(
       data,
       submittedCode,
       policy,
+      policyProblem,
       configuration: current,
       folder,
       deployed,
@@ -106,12 +107,12 @@ async function checkPolicy(configuration: NodeConfiguration): Promise<string[]> 
 }
 
 /** A policy that cannot be read approves nothing. The training that needs it reports the cause. */
-async function readPolicy(configuration: NodeConfiguration): Promise<SitePolicy> {
+async function readPolicy(configuration: NodeConfiguration): Promise<{ policy: SitePolicy; policyProblem?: string }> {
   try {
-    return { ...defaultPolicy, ...(await loadPolicy(configuration))?.policy };
+    return { policy: { ...defaultPolicy, ...(await loadPolicy(configuration))?.policy } };
   } catch (error) {
-    if (error instanceof FolderRefused) return { ...defaultPolicy, submittedCode: 'never' };
-    throw error;
+    if (!(error instanceof FolderRefused)) throw error;
+    return { policy: { ...defaultPolicy, submittedCode: 'never' }, policyProblem: error.message };
   }
 }
 

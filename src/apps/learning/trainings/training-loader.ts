@@ -14,6 +14,7 @@ import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { invitedTooLateReason } from '../../../protocols/learning/queue/rules.ts';
 import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
 import { TrainingFile } from '../../../protocols/learning/training-operations.ts';
+import { yamlText } from '../../../scenario/text/yaml-text.ts';
 /**
  * Loads a training with a live node's own data and code, and asks the node's owner for approval. It is the
  * `ScenarioPort` and the `OwnerPort` of queue-ports.ts.
@@ -126,7 +127,8 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
     const summaryPath = training.summary && files.inputPath(training.summary);
     const summary = training.summary && this.#readInput(training.summary);
     const words = this.#wordsOf(training);
-    const { code } = splitCode(words);
+    const { code, words: withoutCode } = splitCode(words);
+    const scenarioText = yamlText(withoutCode);
     const isCodeApproved = isApproved && code !== undefined && readShownCode(folder) === digestOfCode(code);
     const current = await participant.installation();
     // An owner who opts in after approving a training has approved it for the installed code.
@@ -141,9 +143,10 @@ export class TrainingLoader implements ScenarioPort, OwnerPort {
       const section = summary && sectionsOfSummary(summary)[key];
       const masks = configuration.masks === 'required' && { masks: configuration.masks };
       const { describeCode } = await import('./code-review.ts');
-      return { notesForApproval: describeCode(folder, scenario.unapproved, section, { ...policy, ...masks }) };
+      const reviewed = { code: scenario.unapproved, scenario: scenarioText };
+      return { notesForApproval: describeCode(folder, reviewed, section, { ...policy, ...masks }) };
     }
-    if (isCodeApproved) (await import('./code-review.ts')).rememberApproved(folder, code);
+    if (isCodeApproved) (await import('./code-review.ts')).rememberApproved(folder, { code, scenario: scenarioText });
     const hasPlace = nodeIdsOf(scenario.scenario.nodes).includes(installation.node);
     if (!hasPlace && workingRoleOf(membership.roster) !== undefined) throw refusalOfSite(invitedTooLateReason);
 

@@ -77,6 +77,7 @@ test('an owner sees what has changed and what will leave, and a site that has no
   );
   await net.training('submit again/next.yaml');
   const shown = await net.read(0, 3);
+  expect(shown).toMatch(/The scenario has changed:[^]*\n\+ +quorum: /u);
   expect(shown).toContain('halving.ts is unchanged.');
   expect(shown).toContain('-export const factor = 0.5;\n+export const factor = 0.25;');
   expect(shown).toContain("These values have no masks: other nodes see this site's own values.");
@@ -241,4 +242,26 @@ serve(lambda job: {"w": np.zeros(2)}, train, lambda weights, job: {"loss": 1, "s
   await net.training('wait');
   const releasesOf = (site: number) => readFileSync(globSync(net.at(`site-${site}/*/releases.jsonl`))[0], 'utf8');
   expect([0, 1, 2].map((site) => releasesOf(site).includes('secret'))).toEqual([false, false, true]);
+});
+
+test('a site whose local fails is not counted under required masks, and a cut policy is named as the cause', async () => {
+  const masked = `${optedIn}\nmasks: required\n`;
+  const net = await running([masked, masked, masked, `${masked}personsMin: 5\n`]);
+  net.write('site-3/policy.yaml', masked);
+  const failing = `
+  sums: { one: [] }, weighs: 'equally',
+  local({ worker }) {
+    if (worker === 'worker-00') throw new Error('an odd row');
+    return { one: 1 };
+  },
+  combine({ weights, mean }) {
+    weights['layer1.bias'].values[0] = mean.one;
+    return { weights };
+  },`;
+  net.write('failing.ts', defining(failing));
+  net.writeScenario({ strategy: './failing.ts', quorum: '50%', roundTimeout: '2s' });
+  await net.training('submit next.yaml');
+  for (const site of [0, 1, 2]) await net.read(site, 2).then(() => net.approve(site, 2));
+  expect(await net.training('wait')).toContain('worker-03 declined: worker-03 cannot use its policy');
+  expect(numbersIn(await net.modelAt(1, 'study-2'))[0]).toBeCloseTo(1, 5);
 });
