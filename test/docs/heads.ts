@@ -42,6 +42,7 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'guides/vault': {},
   'guides/verifying': {},
   'guides/why': {},
+  'learning/algorithms': {},
   'learning/checkpoints': {},
   'learning/compression': {},
   'learning/consent': {},

@@ -127,8 +127,9 @@ export async function readDataFiles(
   if (programProblem !== undefined) problems.push({ ...programProblem, ...place(programProblem.path) });
   for (const [name, submitted] of problems.length > 0 ? [] : listFurtherPrograms(scenario, registry)) {
     const problem = await openProgram(submitted, registry, place([]).at.file, files, opening, name);
-    if (problem !== undefined)
+    if (problem !== undefined) {
       problems.push({ ...problem, ...place([]), message: `in the training ${submitted.name}, ${problem.message}` });
+    }
   }
   notes.push(...warningsOfProgram(files));
   if (scenario.recording !== undefined) {

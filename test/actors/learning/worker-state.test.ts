@@ -40,7 +40,7 @@ it('sends its update only once its state is on disk, and trains from that state 
 });
 
 it('drops the state of an update that it never sent, and does not take its save for the next one', () => {
-  const actor = saving().hear(server, opened(3));
+  const actor = saving().hear(server, { ...opened(3), counted: 0 });
   expect(inputOf(actor)).not.toHaveProperty('kept');
   expect(actor.tell(trained(3)).tell(saved(2)).sent).toEqual([]);
   expect(actor.tell(saved(3)).sentKinds).toEqual(['UpdateSubmitted']);

@@ -75,8 +75,9 @@ const isModel = (file: string): boolean => readFileSync(join(repositoryRoot, fil
 
 const examplesInPython = ['examples/learning/fedproto.yaml', 'examples/learning/newton.yaml'];
 
-test.for(shipped('examples/**/*.yaml').filter((file) => !examplesInPython.includes(file)))('%s runs and deploys', (file) =>
-  expectToRunAndDeploy(projectWithExamples(), file),
+test.for(shipped('examples/**/*.yaml').filter((file) => !examplesInPython.includes(file)))(
+  '%s runs and deploys',
+  (file) => expectToRunAndDeploy(projectWithExamples(), file),
 );
 
 test.for(examplesInPython)('%s runs and deploys (needs PyTorch)', async (example, context) => {

@@ -82,8 +82,9 @@ test('learning: a consortium runs two new algorithms on its standing network (ne
   const aggregator = coordinator.start(aggregatorLine);
   await Promise.all(otherLines.map((line) => coordinator.start(line).waitFor(/is ready for training 1/u)));
   const sites = [];
-  for (const site of [0, 1, 2])
+  for (const site of [0, 1, 2]) {
     sites.push(await joinSite(coordinator.read(`net/invitations/worker-0${site}.invitation`), tables[site]));
+  }
   await ask('training wait');
 
   // The first line of the code shows on which machines it has run.

@@ -15,11 +15,11 @@ export const pinnedFile = fileURLToPath(new URL('../../../scenarios/pinned-trace
  * The numbers of PyTorch and NumPy depend on their versions and on the processor, so these traces cannot be pinned.
  * test/end-to-end/deployed/from-the-package.long.test.ts runs the examples as they ship.
  */
-const examplesInPython = ['examples/learning/fedproto.yaml', 'examples/learning/newton.yaml'];
+const examplesInPython = new Set(['examples/learning/fedproto.yaml', 'examples/learning/newton.yaml']);
 
 /** The scenarios whose traces are pinned. */
 export const pinnedScenarios = (): readonly string[] =>
-  scenarioFiles('scenarios/**/*.yaml', 'examples/**/*.yaml').filter((file) => !examplesInPython.includes(file));
+  scenarioFiles('scenarios/**/*.yaml', 'examples/**/*.yaml').filter((file) => !examplesInPython.has(file));
 
 /** The line of a run. */
 export function lineOf(

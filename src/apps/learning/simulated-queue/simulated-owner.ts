@@ -33,8 +33,9 @@ export function checkOwnerCalls({ scenario, registry, prepared }: PreparedRun, s
     for (const node of prepared.specifications.filter(({ id }) => who.nodes.includes(id))) {
       if (roleOf(node) !== siteRole) return `${node.id} is no site: name a ${siteRole}`;
       const section = findSiteSection(node);
-      if (section === undefined || section.policy?.approval === 'required' || section.policy?.submittedCode === 'ask')
+      if (section === undefined || section.policy?.approval === 'required' || section.policy?.submittedCode === 'ask') {
         continue;
+      }
       return `${node.id} does not ask its owner: write "approval: required" in the policy.yaml of its site`;
     }
     return undefined;

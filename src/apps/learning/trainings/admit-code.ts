@@ -96,11 +96,13 @@ export async function admitTraining(
   const { submittedCode } = installation;
   if (installed instanceof TrainingRefused) {
     if (submittedCode === 'never') throw refuseCode(installation, installed);
-  } else if (submittedCode === 'never' || isSameCode(findInstalledCode(installed, installation), code))
+  } else if (submittedCode === 'never' || isSameCode(findInstalledCode(installed, installation), code)) {
     return installed;
+  }
 
-  if (submittedCode === 'always' || admission.isApproved === true)
+  if (submittedCode === 'always' || admission.isApproved === true) {
     return admitSubmitted(words, code, installation, admission);
+  }
   // An owner should not read code that the site cannot run.
   findPackages(code, installation.folder);
   return { unapproved: code };

@@ -96,8 +96,9 @@ export function writeCode(nodeFolder: string, code: SubmittedCode): string {
     const entries = existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
     for (const entry of entries.filter((one) => !one.isDirectory())) {
       const path = join(entry.parentPath, entry.name);
-      if (!entry.isFile() || !Object.hasOwn(code.files, toWebForm(relative(folder, path))))
+      if (!entry.isFile() || !Object.hasOwn(code.files, toWebForm(relative(folder, path)))) {
         rmSync(path, { force: true });
+      }
     }
   });
   for (const [path, text] of Object.entries(code.files)) replaceFile(join(folder, path), text);

@@ -13,7 +13,7 @@ import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { invitedTooLateReason } from '../../../protocols/learning/queue/rules.ts';
 import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
-import { TrainingFile } from '../../../protocols/learning/training-operations.ts';
+import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import { yamlText } from '../../../scenario/text/yaml-text.ts';
 /**
  * Loads a training with a live node's own data and code, and asks the node's owner for approval. It is the

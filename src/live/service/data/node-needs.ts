@@ -7,7 +7,7 @@ import type { Loaded } from '../../../scenario/load.ts';
 import { amongRoles } from '../../../scenario/registry.ts';
 
 export type LoadedScenario = Extract<Loaded, { kind: 'loaded' }> & {
-  /** Set where the code came with the training, and was not installed by the node's owner. */
+  /** Set where the code came with the scenario, and was not installed by the node's owner. */
   readonly hasSubmittedCode?: boolean;
 };
 

@@ -34,6 +34,26 @@ function* listLines({ publicRows, shares }: DealtRows, testRows: number, find: R
 }
 
 /** Stores the text of the file, and gives its pieces in their order. */
+export function storeRowList(
+  dealt: DealtRows,
+  testRows: number,
+  find: RowFinder,
+  write: PrepareInput['write'],
+): BlobRef[] {
+  const encoder = new TextEncoder();
+  const pieces: BlobRef[] = [];
+  let text = '';
+  for (const line of listLines(dealt, testRows, find)) {
+    if (text.length > pieceCharacters) {
+      pieces.push(write(encoder.encode(text)));
+      text = '';
+    }
+    text += `${line}\n`;
+  }
+  return [...pieces, write(encoder.encode(text))];
+}
+
+/** Stores the file for the data set of a training. */
 export function writeRowList(
   raw: Parameters<typeof readingOptionsOf>[0] & { readonly dataset: string; readonly seed: number },
   input: PrepareInput,
@@ -42,18 +62,7 @@ export function writeRowList(
 ): BlobRef[] {
   const dataset = present(findDataset(raw.dataset, readingOptionsOf(raw, input.files)), `dataset ${raw.dataset}`);
   const find = makeRowFinder(dataset, { ...input, seed: raw.seed }, counts.train + counts.test);
-  const { write } = input;
-  const encoder = new TextEncoder();
-  const pieces: BlobRef[] = [];
-  let text = '';
-  for (const line of listLines(dealt, counts.test, find)) {
-    if (text.length > pieceCharacters) {
-      pieces.push(write(encoder.encode(text)));
-      text = '';
-    }
-    text += `${line}\n`;
-  }
-  return [...pieces, write(encoder.encode(text))];
+  return storeRowList(dealt, counts.test, find, input.write);
 }
 
 /** The pieces of that file, in the form of a result. A deployed node has no such list. */

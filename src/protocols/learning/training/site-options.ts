@@ -7,7 +7,7 @@
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { OwnFormat } from '../../../ml/data/own-options.ts';
 import { bindFigures, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import { Strategy } from '../../../ml/strategies/strategy.ts';
+import type { Strategy } from '../../../ml/strategies/strategy.ts';
 
 /** A way of training: the key of its section, and the role whose nodes have the data. */
 export type TrainingWay = { readonly key: string; readonly role: string };

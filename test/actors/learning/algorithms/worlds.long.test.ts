@@ -43,8 +43,9 @@ test.for(['scaffold', 'ditto', 'ifca'])('%s has the same models in all worlds, a
     const readPersonal = (out) => numbersIn(read(out, 'trained-models/worker-01.safetensors'));
     expect(readPersonal(`${name}-${way}`), way).toEqual(readPersonal(name));
   }
-  for (const way of ['direct', 'tcp'])
+  for (const way of ['direct', 'tcp']) {
     expect(read(`${name}-${way}`, 'attendance.csv')).toEqual(read(name, 'attendance.csv'));
+  }
 });
 
 test('a checkpoint that 0.5.1 has stored goes on to the model of a training in one piece', async () => {

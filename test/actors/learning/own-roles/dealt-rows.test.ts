@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { findDataset } from '../../../../src/ml/data/datasets.ts';
 import { makeRowFinder } from '../../../../src/ml/data/row-origins.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
-import { writeRowList } from '../../../../src/protocols/learning/training/row-list.ts';
+import { storeRowList } from '../../../../src/protocols/learning/training/row-list.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { makeLister, parties, readRowList, runAtAll } from './parties.ts';
 import { first } from './runs.ts';
@@ -75,7 +75,7 @@ test('the rows of a published data set count as in its file', () => {
 test('a long list is stored in pieces, and keeps the name of a file a text', () => {
   const pieces = [];
   const find = (_, index) => ({ file: `=${'a'.repeat(1_000)}`, index });
-  writeRowList({ publicRows: [], shares: new Map() }, 5_000, find, (bytes) => pieces.push(bytes));
+  storeRowList({ publicRows: [], shares: new Map() }, 5_000, find, (bytes) => pieces.push(bytes));
   const lines = Buffer.concat(pieces).toString().trim().split('\n');
   expect([pieces.length, lines.length]).toEqual([2, 5_001]);
   expect(lines.at(-1)).toMatch(/^test,,"'=a+",,4999$/u);

@@ -84,8 +84,9 @@ test('an owner sees what has changed and what will leave, and a site that has no
 
   // The files change between the reading and the approval: at site 0 the copy, and at site 1 the signed original.
   await net.read(1, 3);
-  for (const copy of globSync(net.at('site-0/worker-00/trainings/code/*/parts/factor.ts')))
+  for (const copy of globSync(net.at('site-0/worker-00/trainings/code/*/parts/factor.ts'))) {
     appendFileSync(copy, 'throw 1;');
+  }
   for (const input of globSync(net.at('site-1/worker-01/trainings/inputs/*'))) appendFileSync(input, ' ');
   for (const site of [0, 1]) await net.approve(site, 3);
   const ended = await net.training('wait');
@@ -112,7 +113,7 @@ test('code that is too large, lies outside, is a link or is no text is refused b
   const words = JSON.parse(scenarioText({ ...table, strategy: './a.ts' }, 2));
   for (const [files, why] of [
     [{ '../a.ts': '' }, 'is no plain path'],
-    [{ '/tmp/a.ts': '' }, 'is no plain path'],
+    [{ '/a.ts': '' }, 'is no plain path'],
     [{ 'b\\..\\a.ts': '' }, 'is no plain path'],
     [{ 'node_modules/orrery/a.ts': '' }, 'is no plain path'],
     [{ 'a.ts': '', 'A.ts': '' }, 'has the name of another file'],

@@ -42,8 +42,9 @@ export function packCode(words: ValueMap, scenarioFile: string): SubmittedCode |
   const folders = [named.folder, dirname(scenarioFile)].map((folder) => realpathSync(folder));
   refuseLinks(folders, paths);
   const bytes = addUp(paths.map((path) => statSync(path).size));
-  if (bytes > codeBytesMax)
+  if (bytes > codeBytesMax) {
     refuse(`its code has ${groupDigits(bytes)} bytes, and a training brings at most ${groupDigits(codeBytesMax)}`);
+  }
   const files = paths.map((path) => {
     const folder =
       folders.find((one) => isInside(one, path)) ??
