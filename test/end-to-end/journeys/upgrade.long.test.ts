@@ -90,7 +90,7 @@ test('learning: a federation of 0.5.0 is upgraded node by node, and loses no rou
 
   // So each version follows a registrar of the other, and gets a new roster from it.
   await trainOn();
-  for (const place of ['north', registrar!, aggregator!, 'south', bootstrap!]) {
+  for (const place of ['north', registrar!, 'south', aggregator!, bootstrap!]) {
     await nodes.get(place)!.signal('SIGTERM');
     await start(place, current);
     const verdict = await nodes

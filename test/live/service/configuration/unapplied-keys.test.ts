@@ -41,6 +41,7 @@ const appliedEverywhere = [
   'strategies',
   'dataFolder',
   'programFolder',
+  'limits.taskTimeout',
   'network.assumeSlow',
   'network.keepTimeouts',
   'devices.nodes',

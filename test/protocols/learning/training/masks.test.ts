@@ -263,7 +263,7 @@ test('a batch normalisation learns the variances of unscaled columns, with masks
         (_, row) => `${(row % 2) * 2e5 * deviation},${(row % 2) * 2e-3 * deviation},${row < 20 ? 'ill' : 'well'}`,
       ),
     ].join('\n');
-  const columns = { income: { mean: 0, deviation: 1 }, dose: { mean: 0, deviation: 1 } };
+  const columns = { income: 'number', dose: 'number' };
   const sites = { columns, classes: ['well', 'ill'] };
   const training = { sites, model: { layers: ['batchnorm', 'dense 2'] }, batch: 40, localEpochs: 100 };
   const { outcome } = await expectSameModel(new Sites([tableOf(1), tableOf(3)]), training);
