@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { constants, totalmem } from 'node:os';
 
-const oldestMajor = 24;
+const oldestMajor = 26;
 const majorOf = (version) => Number.parseInt(version, 10);
 
 /** Bun or Deno with its version, if one of them runs this process. Both also report a version of Node. */

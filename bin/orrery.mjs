@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * The launcher: makes sure that Orrery runs on Node 24 or later, and hands over to the command line.
+ * The launcher: makes sure that Orrery runs on Node 26 or later, and hands over to the command line.
  *
  * It is plain JavaScript, because the Node that starts it may be too old to read TypeScript. On an
  * older Node, Bun or Deno it runs itself again under the Node that was installed next to Orrery, with the

@@ -125,7 +125,6 @@ test('every file of src is reached from the command line, and every file of the 
 test('dependencies are pinned, explained and locked without a registry', () => {
   const manifests = [
     'package.json',
-    'test/node26/package.json',
     'tools/api-reference/package.json',
     'tools/bundled/package.json',
     'tools/site/package.json',

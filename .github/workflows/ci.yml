@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-24.04
     # .ci/install installs Debian packages only as root, which the steps in this container are.
     container:
-      image: node:24-trixie
+      image: node:26-trixie
       options: --init # Reaps the processes that tests orphan.
     timeout-minutes: 60
     steps:

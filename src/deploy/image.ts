@@ -10,7 +10,7 @@ import { posixShellWord } from '../kernel/text/plain-words.ts';
 import { shellWord } from '../platform/user-shell.ts';
 
 /** The image that Orrery's images are built on. */
-export const baseImage = 'docker.io/library/node:24-bookworm-slim';
+export const baseImage = 'docker.io/library/node:26-bookworm-slim';
 
 /** The working folder in the image. */
 export const imageFolder = '/srv/orrery';
@@ -77,7 +77,6 @@ export const onlyOrrery: ImageContents = {
 const checkoutPackages = [
   'build.mjs',
   'bin/bundled-node.mjs',
-  'test/node26/package.json',
   'tools/api-reference/package.json',
   'tools/bundled/package.json',
 ];

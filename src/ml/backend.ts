@@ -29,6 +29,6 @@ export async function startBackend(denseModule?: WebAssembly.Module): Promise<vo
   if (kernelsRunHere()) return;
   throw new BackendUnavailable(
     'this machine or JavaScript engine has no WebAssembly SIMD, which training needs (x86-64 with SSE4.1, or ' +
-      'arm64, and Node 20 or later): use another machine, or set training.model to bowl, which needs none',
+      'arm64, and Node 26 or later): use another machine, or set training.model to bowl, which needs none',
   );
 }

@@ -1,5 +1,5 @@
 /**
- * The functions of Node that Node 20, Bun or Deno lack. Loading this module there fails with the remedy.
+ * The functions of Node that an older Node, Bun or Deno may lack. Loading this module there fails with the remedy.
  *
  * Importing such a function by its name would fail before any code runs, with an error that names no remedy.
  */
@@ -23,7 +23,7 @@ function describeRuntime(): string {
 
 if ([flushCompileCache, registerHooks, globSync, matchesGlob].some((found) => found === undefined)) {
   const error = new Error(
-    `This part of Orrery needs Node 24 or later and this is ${describeRuntime()}: ` +
+    `This part of Orrery needs Node 26 or later and this is ${describeRuntime()}: ` +
       'start your program with "npx orrery-node FILE", or your tests with "npx orrery-node --test".',
   );
   // No line of code is at fault, so a stack trace would only hide the remedy.

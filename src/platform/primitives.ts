@@ -73,9 +73,7 @@ function macOf(name: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array {
   return hashScratch(name, blockBytes + digestBytes, new Uint8Array(digestBytes), 0);
 }
 
-/**
- * Node 24 tells the forms of a key apart by throwing errors, whose stack traces cost as much as an X25519 operation.
- */
+/** Runs code that makes errors whose stack traces nobody reads. */
 export function withoutStackTraces<Result>(work: () => Result): Result {
   const { stackTraceLimit } = Error;
   Reflect.set(Error, 'stackTraceLimit', undefined);
@@ -96,7 +94,7 @@ function importedOnce<Key>(importKey: (bytes: Uint8Array) => Key): (bytes: Uint8
   return (bytes) => {
     const known = imported.get(bytes);
     if (known !== undefined && equalBytes(known.bytes, bytes)) return known.key;
-    const key = withoutStackTraces(() => importKey(bytes));
+    const key = importKey(bytes);
     imported.set(bytes, { bytes: new Uint8Array(bytes), key });
     return key;
   };

@@ -11,11 +11,16 @@ import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { setWideCompiler } from '../kernel/compiling/web-assembly.ts';
 import { wasmFlags } from './own-processes.ts';
 
-const testedV8 = '13.6.';
+const testedV8 = '14.6.';
 
-/** All functions are optimised at once, so that the flags can be reset: V8 rejects cached code under other flags. */
-const wideFlags = '--experimental-wasm-revectorize --no-liftoff --no-wasm-lazy-compilation';
-const defaultFlags = '--no-experimental-wasm-revectorize --liftoff --wasm-lazy-compilation';
+/**
+ * All functions are optimised at once, so that the flags can be reset: V8 rejects cached code under other flags.
+ *
+ * The mask names a module's first 32 functions, and later ones would stay unoptimised for a while and get no wide vectors.
+ * `--no-liftoff` has no such limit, but V8 aborts under it, also in a thread that is optimising another module just then.
+ */
+const wideFlags = '--experimental-wasm-revectorize --wasm-tier-mask-for-testing=-1 --no-wasm-lazy-compilation';
+const defaultFlags = '--no-experimental-wasm-revectorize --wasm-tier-mask-for-testing=0 --wasm-lazy-compilation';
 
 /** V8 reuses the code of a module with the same bytes, however that was compiled. */
 const emptyCustomSection = Uint8Array.of(0, 1, 0);

@@ -30,7 +30,7 @@ export async function main(argv) {
 `;
 
 const oldNode = findOldNode();
-const noOldNode = 'this machine has no Node older than 24';
+const noOldNode = 'this machine has no Node older than 26';
 let folder = '';
 
 beforeEach(() => {
@@ -47,7 +47,7 @@ function findOldNode(): string | undefined {
     const node = join(place, 'node');
     if (!existsSync(node)) continue;
     const major = Number.parseInt(execFileSync(node, ['--version'], { encoding: 'utf8' }).slice(1), 10);
-    if (major < 24) return node;
+    if (major < 26) return node;
   }
   return undefined;
 }
@@ -162,10 +162,10 @@ describe('under another runtime or installer', () => {
     const launcher = layOut(folder, false);
     const bundled = join(folder, 'node_modules', `node-linux-${process.arch}`);
     mkdirSync(bundled, { recursive: true });
-    writeFileSync(join(bundled, 'package.json'), '{ "version": "24.0.0", "bin": { "node": "node" } }');
+    writeFileSync(join(bundled, 'package.json'), '{ "version": "26.0.0", "bin": { "node": "node" } }');
     // Its interpreter is missing, as the loader of glibc is on Alpine.
     writeFileSync(join(bundled, 'node'), '#!/absent\n', { mode: 0o755 });
-    expectRefusal(start(asBun, launcher), 'install Node 24 or later for this system');
+    expectRefusal(start(asBun, launcher), 'install Node 26 or later for this system');
   });
 });
 
@@ -179,7 +179,7 @@ describe('under an older Node', () => {
     const result = spawnSync(oldNode!, [launcher, '--flag', 'ünïcode', '23'], { encoding: 'utf8' });
     const told = JSON.parse(result.stdout) as { argv: string[]; version: string };
     expect(told.argv).toEqual(['--flag', 'ünïcode', '23']);
-    expect(told.version).toMatch(/^24\./u);
+    expect(told.version).toMatch(/^26\./u);
     expect(result.status).toBe(23);
   });
 
@@ -188,7 +188,7 @@ describe('under an older Node', () => {
     layOut(folder, false);
     linkBundledNode();
     const words = [join(folder, 'bin', 'orrery-node.mjs'), '-e', 'process.exit(parseInt(process.versions.node))'];
-    expect(spawnSync(oldNode!, words).status).toBe(24);
+    expect(spawnSync(oldNode!, words).status).toBe(26);
   });
 
   test('a signal reaches the command line, which decides what it means', async ({ skip }) => {
@@ -226,6 +226,6 @@ describe('under an older Node', () => {
     skip(oldNode === undefined, noOldNode);
     const result = spawnSync(oldNode!, [layOut(folder, false), '--help'], { encoding: 'utf8' });
     expect({ status: result.status, stdout: result.stdout }).toEqual({ status: 2, stdout: '' });
-    expect(result.stderr).toMatch(/^Orrery needs Node 24 or later and this is v\d+\.\d+\.\d+: install it[^\n]*\n$/u);
+    expect(result.stderr).toMatch(/^Orrery needs Node 26 or later and this is v\d+\.\d+\.\d+: install it[^\n]*\n$/u);
   });
 });

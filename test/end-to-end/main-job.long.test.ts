@@ -1,6 +1,6 @@
 /**
  * The scenario of `npm start` on MNIST. test/docs/readme.long.test.ts runs it on the built-in digits, and compares its
- * trace with the README. node-versions.long.test.ts compares the models of different numbers of threads.
+ * trace with the README. same-traces.long.test.ts compares the models of different numbers of threads.
  */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,7 +1,7 @@
 /** The real command line as a child process, in a folder of its own: what a user would see. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import type { EventEmitter } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -99,8 +99,3 @@ export function verdictLineOf(stdout: string): Readonly<Record<string, string>> 
 export function verdictIn(folder: string): Readonly<Record<string, unknown>> {
   return JSON.parse(readFileSync(join(folder, 'verdict.json'), 'utf8')) as Record<string, unknown>;
 }
-
-const node26 = join(repositoryRoot, 'node_modules', 'node26', 'bin', 'node');
-
-/** The second Node of cross-checks; undefined where it was not installed, as it is optional. */
-export const secondNode: string | undefined = existsSync(node26) ? node26 : undefined;

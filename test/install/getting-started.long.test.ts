@@ -118,8 +118,8 @@ function expectBugOnlyWherePlanted(project: string, machine: Machine, name: stri
   expect(buggy(`../${launcher} why small.yaml`)).toContain(cause);
 }
 
-describe('on Node 20 with npm 10', () => {
-  const machine = { node: nodes[20], manager: managers.npm10 };
+describe('with npm 10', () => {
+  const machine = { node: nodes.current, manager: managers.npm10 };
   const home = join(scratch, 'oldest');
   const project = join(home, 'first');
   const shell = shellIn(project, machine);
@@ -146,10 +146,10 @@ describe('on Node 20 with npm 10', () => {
     expectBugOnlyWherePlanted(project, machine, 'averaging', 'Update'));
 });
 
-describe('on Node 26 with npm 12', () => {
-  const machine = { node: nodes[26], manager: managers.npm12 };
+describe('with npm 12', () => {
+  const machine = { node: nodes.current, manager: managers.npm12 };
   /** The strictest machine installs: its Node is too old, and its npm blocks install scripts. */
-  const installer = { ...machine, node: nodes[22] };
+  const installer = { ...machine, node: nodes.tooOld };
   const home = join(scratch, 'newest');
   const project = join(home, 'first');
 
@@ -166,11 +166,11 @@ describe('on Node 26 with npm 12', () => {
   test('install and init make projects that pass their type check and their tests', () =>
     expectTypesAndTestsToPass(project, machine));
 
-  test('Node 22 hands over to the Node that Orrery brings', () => {
+  test('an older Node hands over to the Node that Orrery brings', () => {
     const shell = shellIn(project, installer);
     expect(shell('node --version')).toBe(`v${installer.node}\n`);
     expect(shell(`${launcher} --version`)).toContain(version());
-    expect(shell(`${launcher}-node --version`)).toMatch(/^v24\./u);
+    expect(shell(`${launcher}-node --version`)).toMatch(/^v26\./u);
   });
 
   test('the template raft is clean, and its bug is found, shrunk, explained and shown by ui', async () => {

@@ -12,7 +12,8 @@ import { testSeed } from '../support/seed.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { makeOnce } from '../tiers/made-once.ts';
 
-export const nodes = { 20: '20.19.0', 22: '22.24.0', 24: '24.21.0', 26: '26.10.0' };
+/** On a Node that is too old, the launcher hands over to the one that Orrery brings. */
+export const nodes = { current: '26.15.1', tooOld: '24.21.0' };
 export const managers = { npm10: 'npm@10.9.4', npm11: 'npm@11.19.1', npm12: 'npm@12.2.3', pnpm: 'pnpm@12.31.0' };
 
 export interface Machine {

@@ -1,5 +1,5 @@
 /**
- * The tarball needs no install script and no newer Node, is light, and trains on a user's table.
+ * The tarball needs no install script, is light, and trains on a user's table.
  * getting-started.long.test.ts installs it with npm 12.
  */
 import { expect, test } from 'vitest';
@@ -11,10 +11,9 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { expectLightInstallation, launcher, managers, nodes, seedTestsOf, shellIn } from './machines.ts';
 
 const machines = [
-  { node: nodes[20], manager: managers.npm10 },
-  { node: nodes[20], manager: managers.pnpm },
-  { node: nodes[24], manager: managers.npm11 },
-  { node: nodes[26], manager: managers.pnpm },
+  { node: nodes.current, manager: managers.npm10 },
+  { node: nodes.current, manager: managers.npm11 },
+  { node: nodes.current, manager: managers.pnpm },
 ];
 
 /** A pump fails when the sum of heat and load is high. */

@@ -133,7 +133,7 @@ describe.skipIf(!hasSshKeygen)('a release (needs ssh-keygen)', () => {
     execute(files, 'sh', '-c', 'find . -type f -exec chmod 644 {} + && chmod 755 bin/*');
     // The files are built already, and npm 10 runs `prepare` in spite of the flag.
     writeFiles(files, { 'build.mjs': '' });
-    shellIn(files, { node: nodes[26], manager: managers.npm10 })(
+    shellIn(files, { node: nodes.current, manager: managers.npm10 })(
       'npm pack --silent --ignore-scripts --pack-destination ..',
     );
     // From the inside out, so that a failure names the file or the layer.
@@ -145,9 +145,9 @@ describe.skipIf(!hasSshKeygen)('a release (needs ssh-keygen)', () => {
   });
 
   const gitInstalls = [
-    { node: nodes[20], manager: managers.npm10, command: 'npm install URL' },
-    { node: nodes[22], manager: managers.npm12, command: 'echo allow-git=root >> .npmrc && npm install URL' },
-    { node: nodes[24], manager: managers.pnpm, command: 'pnpm add --allow-build=orrery@URL URL' },
+    { node: nodes.current, manager: managers.npm10, command: 'npm install URL' },
+    { node: nodes.current, manager: managers.npm12, command: 'echo allow-git=root >> .npmrc && npm install URL' },
+    { node: nodes.current, manager: managers.pnpm, command: 'pnpm add --allow-build=orrery@URL URL' },
   ];
 
   test.for(sampled(gitInstalls, 1))(
@@ -175,7 +175,7 @@ describe.skipIf(!hasSshKeygen)('a release (needs ssh-keygen)', () => {
   });
 
   test('npm ci in its folder installs what the SBOM lists for this platform, and nothing else', () => {
-    const shell = shellIn(installation, { node: nodes[24], manager: managers.npm11 });
+    const shell = shellIn(installation, { node: nodes.current, manager: managers.npm11 });
     expect(
       shell(`${launcher} verify . --key ${keyFile} && ${launcher} verify . --key ${keyFile} --installed --locked`),
     ).toMatch(/^(?:verify=intact .*\n){2}$/u);

@@ -1,6 +1,6 @@
 /**
  * A program: trains small federations of each kind of model and prints one line a model hash. It is
- * run under several versions of Node, whose lines must be equal.
+ * run in several processes, whose lines must be equal.
  */
 import { drawDigits } from '../../src/ml/data/digits.ts';
 import { runFederation } from './federation.ts';

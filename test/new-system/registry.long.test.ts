@@ -15,7 +15,7 @@ const copied = [
   '{src,bin,assets,docs,examples,models,reports,scenarios,soaks}',
   '*.{json,ts,md}',
   'tools/!(api-reference)',
-  'test/!(compatibility|node26)',
+  'test/!(compatibility)',
 ];
 
 /** With the code cache, the processes of a copy translate each source once between them. */

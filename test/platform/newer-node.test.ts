@@ -13,7 +13,7 @@ test.each([
   const words = [preloadFlag(fake), join(repositoryRoot, entry)];
   const { status, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
   expect(stderr).toContain(
-    `needs Node 24 or later and this is ${shown}: start your program with "npx orrery-node FILE"`,
+    `needs Node 26 or later and this is ${shown}: start your program with "npx orrery-node FILE"`,
   );
   expect(stderr).not.toMatch(/^\s+at /mu);
   expect(status).toBe(1);

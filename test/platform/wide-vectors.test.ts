@@ -7,6 +7,7 @@ import { expect, test, vi } from 'vitest';
 import { denseKernels } from '../../src/ml/training/dense-kernels.ts';
 import type { Kernels } from '../../src/ml/training/kernel-memory.ts';
 import { precisions, type TransformerShape } from '../../src/ml/transformer/shape.ts';
+import { transformerKernels } from '../../src/ml/transformer/transformer-kernels.ts';
 import { compileWide } from '../../src/platform/wide-vectors.ts';
 import { randomLayer } from '../support/inference/random-transformer.ts';
 
@@ -38,11 +39,11 @@ function memoryAfter(module: WebAssembly.Module, inputs: number, outputs: number
 }
 
 test('kernels of any shape leave the same memory', ({ skip }) => {
-  if (wide === undefined) return skip('wide vectors need Node 24 on x86-64');
+  if (process.arch !== 'x64') return skip('wide vectors need x86-64');
   const side = (max: number) => fc.integer({ min: 1, max });
   fc.assert(
     fc.property(side(300), side(20), side(48), (...shape) => {
-      expect(memoryAfter(wide, ...shape).equals(memoryAfter(narrow, ...shape))).toBe(true);
+      expect(memoryAfter(wide!, ...shape).equals(memoryAfter(narrow, ...shape))).toBe(true);
     }),
     { numRuns: 50 },
   );
@@ -79,7 +80,7 @@ async function computeLogits(compiler: typeof compileWide): Promise<Float32Array
 }
 
 test('transformers give the same logits', async ({ skip }) => {
-  if (wide === undefined) return skip('wide vectors need Node 24 on x86-64');
+  if (process.arch !== 'x64') return skip('wide vectors need x86-64');
   const compiler = vi.fn<typeof compileWide>(compileWide);
   expect(await computeLogits(compiler)).toEqual(await computeLogits(() => undefined));
   expect(compiler).toHaveReturnedWith(expect.any(WebAssembly.Module));
@@ -102,7 +103,7 @@ const compilingThread = `
   });`;
 
 test('threads that compile at once take turns', async ({ skip }) => {
-  if (wide === undefined) return skip('wide vectors need Node 24 on x86-64');
+  if (process.arch !== 'x64') return skip('wide vectors need x86-64');
   const url = new URL('../../src/platform/wide-vectors.ts', import.meta.url).href;
   const workerData = { url, base64: denseKernels, counts: new Int32Array(new SharedArrayBuffer(8)) };
   const countOthersInside = async () => {
@@ -111,6 +112,26 @@ test('threads that compile at once take turns', async ({ skip }) => {
     return others;
   };
   expect(await Promise.all([countOthersInside(), countOthersInside()])).toEqual([0, 0]);
+});
+
+/** The number with which a module's section of functions begins. */
+function countFunctions(base64: string): number {
+  const bytes = Buffer.from(base64, 'base64');
+  const functionSection = 3;
+  let at = 8;
+  const readNumber = (): number => {
+    const byte = bytes[at++]!;
+    return byte < 128 ? byte : byte - 128 + 128 * readNumber();
+  };
+  for (;;) {
+    const [section, size] = [readNumber(), readNumber()];
+    if (section === functionSection) return readNumber();
+    at += size;
+  }
+}
+
+test('the mask of optimised functions covers each module', () => {
+  for (const kernels of [denseKernels, transformerKernels]) expect(countFunctions(kernels)).toBeLessThanOrEqual(32);
 });
 
 test('the flags are as before, so that cached code stays valid', () => {

@@ -1,10 +1,10 @@
 /** Each program in conformance/ prints the same under real Node, and in every way that Orrery can load it. */
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ownCommandWords } from '../../src/platform/own-processes.ts';
 import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -14,14 +14,10 @@ const folder = join(import.meta.dirname, 'conformance');
 const names = readdirSync(folder).filter((name) => /\.[cm]?[jt]s$/u.test(name));
 /** The simulated machine is a Linux. These programs print what differs on other systems. */
 const linuxOnly = /^(?:dgram|fetch|file-watching|files|http-connections|loading|net|net-addresses|process|sqlite)\./u;
-const versions = [
-  { version: 24, node: process.execPath },
-  { version: 26, node: join(import.meta.dirname, '../../node_modules/node26/bin/node') },
-];
 
-async function outputOf(node: string, given: string[], cwd: string): Promise<string> {
+async function outputOf(given: string[], cwd: string): Promise<string> {
   const env = { TZ: 'UTC', LC_ALL: 'en_US.UTF-8' };
-  return (await promisify(execFile)(node, given, { cwd, env, maxBuffer: 2 ** 26 })).stdout;
+  return (await promisify(execFile)(process.execPath, given, { cwd, env, maxBuffer: 2 ** 26 })).stdout;
 }
 
 /** Copies a program into a project of its own, as the file `main`. Gives the project's folder. */
@@ -43,31 +39,26 @@ const ways: Readonly<Record<string, (name: string) => string | Promise<string>>>
   'a stored project in TypeScript': (name) => storeBundle(writeProject(name, 'main.ts')),
 };
 
+const wayNames = Object.keys(ways);
+
 /** The lines of each program, by way and then in the order of `names`. All ways share one process, and its warm code. */
-async function simulateAll(node: string, wayNames: readonly string[]): Promise<string[][]> {
+async function simulateAll(): Promise<string[][]> {
   const programs = await Promise.all(wayNames.flatMap((way) => names.map(ways[way]!)));
   const words = ownCommandWords(pathToFileURL(join(import.meta.dirname, 'alone.ts'))).slice(1);
-  return Object.values(JSON.parse(await outputOf(node, [...words, ...programs], folder)));
+  return Object.values(JSON.parse(await outputOf([...words, ...programs], folder)));
 }
 
-describe.each(versions)('on Node $version', ({ node, version }) => {
-  beforeEach(({ skip }) => skip(!existsSync(node), `needs Node ${version}`));
+const realOutputs: Record<string, string> = {};
+let simulated: string[][] | undefined;
 
-  const realOutputs: Record<string, string> = {};
-
-  // The first two ways use all that depends on the version of Node.
-  const wayNames = Object.keys(ways).slice(0, version === 24 ? undefined : 2);
-  let simulated: string[][] | undefined;
-
-  describe.each(wayNames)('as %s', (way) => {
-    test.each(names)('%s prints the same', async (name) => {
-      if (linuxOnly.test(name)) skipWithout('linux');
-      simulated ??= await simulateAll(node, wayNames);
-      realOutputs[name] ??= await outputOf(node, [join(folder, name)], temporaryFolder());
-      const real = realOutputs[name].trimEnd().split('\n');
-      expect(real.length).toBeGreaterThan(1);
-      const lines = simulated[wayNames.indexOf(way) * names.length + names.indexOf(name)]!;
-      expect(lines.map((line) => line.replaceAll('main.ts', name))).toEqual(real);
-    });
+describe.each(wayNames)('as %s', (way) => {
+  test.each(names)('%s prints the same', async (name) => {
+    if (linuxOnly.test(name)) skipWithout('linux');
+    simulated ??= await simulateAll();
+    realOutputs[name] ??= await outputOf([join(folder, name)], temporaryFolder());
+    const real = realOutputs[name].trimEnd().split('\n');
+    expect(real.length).toBeGreaterThan(1);
+    const lines = simulated[wayNames.indexOf(way) * names.length + names.indexOf(name)]!;
+    expect(lines.map((line) => line.replaceAll('main.ts', name))).toEqual(real);
   });
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { runScenario } from '../../src/testing/testing.ts';
-import { orrery, secondNode, verdictLineOf } from '../end-to-end/orrery-process.ts';
+import { orrery, verdictLineOf } from '../end-to-end/orrery-process.ts';
 import { folderWith } from '../support/programs/programs.ts';
 import { installPackages, packagesFolder } from '../support/programs/published-packages.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -16,21 +16,18 @@ beforeAll(installPackages);
 const jobsFolder = join(packagesFolder, 'jobs');
 const jobs = readdirSync(jobsFolder);
 const networkOf = (name: string): string => join(packagesFolder, 'networks', `${name}.yaml`);
-const versions = [
-  { version: 24, node: process.execPath },
-  ...(secondNode === undefined ? [] : [{ version: 26, node: secondNode }]),
-];
 
-async function outputOf(node: string, given: string[], cwd: string): Promise<string> {
-  return (await promisify(execFile)(node, given, { cwd, env: { TZ: 'UTC', LC_ALL: 'en_US.UTF-8' } })).stdout;
+async function outputOf(given: string[], cwd: string): Promise<string> {
+  return (await promisify(execFile)(process.execPath, given, { cwd, env: { TZ: 'UTC', LC_ALL: 'en_US.UTF-8' } }))
+    .stdout;
 }
 
-describe.each(versions)('on Node $version', ({ node }) => {
+describe('a job alone', () => {
   let simulated: Promise<string> | undefined;
 
   test.each(jobs)('%s prints the same as over real sockets', async (name) => {
-    simulated ??= outputOf(node, [join(import.meta.dirname, 'alone.ts'), ...jobs], jobsFolder);
-    const real = (await outputOf(node, [join(jobsFolder, name)], temporaryFolder())).split('\n').slice(0, -1);
+    simulated ??= outputOf([join(import.meta.dirname, 'alone.ts'), ...jobs], jobsFolder);
+    const real = (await outputOf([join(jobsFolder, name)], temporaryFolder())).split('\n').slice(0, -1);
     expect(real.length).toBeGreaterThan(4);
     expect(JSON.parse(await simulated)[name]).toEqual(real);
   });
@@ -46,16 +43,13 @@ test.each([
   expect((await printedAlone(folder)).join()).toMatch(pattern);
 });
 
-/**
- * How many nodes report a result, and the count in each. The second process runs on Node 26 if that is installed,
- * except for libp2p, which has another trace there.
- */
+/** How many nodes report a result, and the count in each. */
 const networks = [
   { name: 'shop', nodes: 2, count: 30 },
   { name: 'feed', nodes: 3, count: 100 },
   { name: 'chat', nodes: 3, count: 60 },
   { name: 'yjs', nodes: 4, count: 120 },
-  { name: 'kad-dht', nodes: 3, count: 3, node: process.execPath },
+  { name: 'kad-dht', nodes: 3, count: 3 },
 ];
 
 test.each(networks)('$name does its job under faults, and a second process repeats it', async (network) => {
@@ -64,7 +58,7 @@ test.each(networks)('$name does its job under faults, and a second process repea
   const results = observations.map(({ data }) => data);
   expect(results).toEqual(Array.from({ length: network.nodes }, () => ({ ...results[0], count: network.count })));
 
-  const surroundings = { folder: temporaryFolder(), node: network.node ?? secondNode ?? process.execPath };
+  const surroundings = { folder: temporaryFolder() };
   const { stdout, stderr } = await orrery(['run', networkOf(network.name)], surroundings);
   expect(verdictLineOf(stdout), stderr).toMatchObject({ verdict: 'pass', scenario: network.name, trace });
 });

@@ -1,7 +1,6 @@
 /** What a process knows of itself: options, clocks and errors. */
 import { constants } from 'node:os';
 import { errorNumber, ignore, lent, owned } from '../runtime/binding.ts';
-import { nodeMajor } from '../runtime/globals.ts';
 import { realBinding, type Members } from '../runtime/internals.ts';
 import { defaultLocale } from '../runtime/locale.ts';
 import { refusals } from '../runtime/refusals.ts';
@@ -16,7 +15,7 @@ interface RealOptions {
 /** Node does not say what the default of a number is. These are the ones that its library reads. */
 const defaultNumbers = {
   '--max-http-header-size': 16_384,
-  '--network-family-autoselection-attempt-timeout': nodeMajor < 25 ? 250 : 500,
+  '--network-family-autoselection-attempt-timeout': 500,
   '--stack-trace-limit': 10,
   '--secure-heap': 0,
   '--heapsnapshot-near-heap-limit': 0,

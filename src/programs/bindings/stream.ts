@@ -6,7 +6,7 @@ export interface Request {
   oncomplete(status: number, ...more: unknown[]): void;
 }
 
-/** Node 26 gives no request for a write, and expects one back if the write is not done at once. */
+/** Sockets give no request for a write, and expect one back if the write is not done at once. */
 type GivenRequest = Request | null;
 
 interface StreamBinding {

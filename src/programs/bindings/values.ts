@@ -18,8 +18,16 @@ function util(runtime: Runtime): object {
     privateSymbols: real['privateSymbols'],
     isInsideNodeModules: () => true,
     getCallSites: (count: number) => runtime.realm.adopt(callSites(runtime, count)),
-    defineLazyProperties(target: object, id: string, names: readonly string[], enumerable = true): void {
-      for (const name of names) defineLazy(target, name, () => runtime.library.require(id)[name], enumerable);
+    /** `from` is the module that exports the names, or has for each name the module whose whole export it is. */
+    defineLazyProperties(
+      target: object,
+      from: string | Record<string, string>,
+      names: readonly string[],
+      enumerable = true,
+    ): void {
+      const load = (name: string): unknown =>
+        typeof from === 'string' ? runtime.library.require(from)[name] : runtime.library.require(from[name]!);
+      for (const name of names) defineLazy(target, name, () => load(name), enumerable);
     },
   };
 }

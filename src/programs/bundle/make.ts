@@ -21,7 +21,7 @@ import { definitions, supportCode, withGlobEndings, withImportErrors } from './s
 const asNodeWould: BuildOptions = {
   bundle: true,
   platform: 'node',
-  target: 'node24',
+  target: 'node26',
   mainFields: ['main'],
   conditions: ['module-sync', 'node-addons'],
   // What is not in the bundle is then asked of `require`.

@@ -1,10 +1,9 @@
 /** Whether the running Node has the internals that programs are simulated with. */
-import { nodeMajor } from './globals.ts';
 import { librarySource, realBinding, realModule, type Members } from './internals.ts';
 import { routeCallbacks } from './isolate.ts';
 
-const testedMajors = [24, 26];
-const advice = `run Orrery with an official build of Node ${testedMajors.join(' or ')}`;
+const testedMajor = 26;
+const advice = `run Orrery with an official build of Node ${testedMajor}`;
 
 /** What every process needs, by binding. A member that only some programs need is refused when they use it. */
 const neededMembers: Readonly<Record<string, string>> = {
@@ -27,7 +26,7 @@ export interface Internals {
 }
 
 function lackOf(node: Internals): string | undefined {
-  if (node.major < testedMajors[0]!) return 'it is too old';
+  if (node.major < testedMajor) return 'it is too old';
   try {
     for (const [binding, names] of Object.entries(neededMembers)) {
       const name = names.split(' ').find((one) => node.binding(binding)[one] === undefined);
@@ -54,7 +53,7 @@ export function fitOf(node: Internals): Fit {
   if (lack !== undefined) {
     return { refusal: `cannot be simulated on this Node ${node.major}, because ${lack}: ${advice}` };
   }
-  if (testedMajors.includes(node.major)) return {};
+  if (node.major === testedMajor) return {};
   return { warning: `programs are not tested on Node ${node.major}: if one behaves oddly, ${advice}` };
 }
 
@@ -70,7 +69,8 @@ let fit: Fit | undefined;
 /** Why the running Node cannot simulate programs. It warns once of one that was not tested. */
 export function refusalOfNode(): string | undefined {
   if (fit !== undefined) return fit.refusal;
-  fit = fitOf({ major: nodeMajor, binding: realBinding, hasModule: (id) => librarySource(id) !== undefined, prepare });
+  const major = Number.parseInt(process.versions.node, 10);
+  fit = fitOf({ major, binding: realBinding, hasModule: (id) => librarySource(id) !== undefined, prepare });
   if (fit.warning !== undefined) process.emitWarning(fit.warning);
   return fit.refusal;
 }

@@ -15,7 +15,7 @@ const lazyGlobals: Readonly<Record<string, string>> = {
   'internal/blob': 'Blob',
   'internal/crypto/webcrypto': 'crypto Crypto CryptoKey SubtleCrypto',
   'internal/deps/undici/undici':
-    'fetch FormData Headers Request Response MessageEvent CloseEvent WebSocket EventSource',
+    'fetch FormData Headers Request Response MessageEvent CloseEvent ErrorEvent WebSocket EventSource',
   'internal/encoding': 'TextEncoder TextDecoder',
   'internal/event_target': 'Event EventTarget CustomEvent',
   'internal/file': 'File',
@@ -33,8 +33,6 @@ const enumerableNames = new Set(
   `setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate queueMicrotask structuredClone atob btoa
   performance fetch crypto navigator`.split(/\s+/u),
 );
-
-export const nodeMajor = Number.parseInt(process.versions.node, 10);
 
 /** A property that is made when it is first read, and that may be replaced. */
 export function defineLazy(target: object, name: string, make: () => unknown, enumerable = false): void {
@@ -59,7 +57,5 @@ export function defineGlobals({ realm, library, process }: Runtime): void {
   }
   defineLazy(global, 'console', () => library.require('console'));
   defineLazy(global, 'DOMException', () => library.binding('messaging')['DOMException']);
-  if (nodeMajor < 25) return;
   defineLazy(global, 'QuotaExceededError', () => library.binding('messaging')['QuotaExceededError']);
-  defineLazy(global, 'ErrorEvent', () => library.require('internal/deps/undici/undici')['ErrorEvent']);
 }

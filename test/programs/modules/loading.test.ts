@@ -4,15 +4,9 @@ import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { secondNode } from '../../end-to-end/orrery-process.ts';
 import { skipWithout } from '../../support/platform.ts';
 import { folderWith } from '../../support/programs/programs.ts';
 import { loadingProjects, type Files } from './projects.ts';
-
-const versions = [
-  { version: 24, node: process.execPath },
-  ...(secondNode === undefined ? [] : [{ version: 26, node: secondNode }]),
-];
 
 const writeProject = (files: Files): string =>
   join(
@@ -20,10 +14,10 @@ const writeProject = (files: Files): string =>
     Object.keys(files).find((name) => name.startsWith('main.'))!,
   );
 
-test.each(versions)('on Node $version', async ({ node }) => {
+test('each project prints the same', async () => {
   skipWithout('linux');
   const outputOf = async (words: string[]): Promise<string> =>
-    (await promisify(execFile)(node, words, { cwd: dirname(words[0]!), env: {} })).stdout;
+    (await promisify(execFile)(process.execPath, words, { cwd: dirname(words[0]!), env: {} })).stdout;
   const mains = new Map(Object.entries(loadingProjects).map(([title, files]) => [title, writeProject(files)]));
   const simulated = JSON.parse(await outputOf([join(import.meta.dirname, '../alone.ts'), ...mains.values()]));
 

@@ -3,7 +3,7 @@ import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { runScenario } from '../../../src/testing/testing.ts';
-import { orrery, secondNode, verdictIn, verdictLineOf } from '../../end-to-end/orrery-process.ts';
+import { orrery, verdictIn, verdictLineOf } from '../../end-to-end/orrery-process.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { installPackages, packagesFolder } from '../../support/programs/published-packages.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -60,7 +60,7 @@ test('a run replays without its project, from an image that is made again elsewh
   }
 
   const environment = { NODE_COMPILE_CACHE: other, TZ: 'Asia/Kolkata', LC_ALL: 'de_DE.UTF-8' };
-  const replay = await orrery(['replay', 'run'], { folder: other, environment, node: secondNode ?? process.execPath });
+  const replay = await orrery(['replay', 'run'], { folder: other, environment });
   expect(replay.exitCode, replay.stdout + replay.stderr).toBe(0);
   expect(replay.stdout).toContain(verdictLineOf(stdout)['trace']);
 });

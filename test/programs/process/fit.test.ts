@@ -9,10 +9,10 @@ import { realBinding } from '../../../src/programs/runtime/internals.ts';
 import { folderWith } from '../../support/programs/programs.ts';
 
 const alone = join(import.meta.dirname, '../alone.ts');
-const node: Internals = { major: 24, binding: realBinding, hasModule: () => true, prepare: () => undefined };
+const node: Internals = { major: 26, binding: realBinding, hasModule: () => true, prepare: () => undefined };
 
 test.each([
-  [{ major: 22 }, 'on this Node 22, because it is too old: run Orrery with an official build of Node 24 or 26'],
+  [{ major: 24 }, 'on this Node 24, because it is too old: run Orrery with an official build of Node 26'],
   [
     { binding: (name: string) => (name === 'errors' ? {} : realBinding(name)) },
     'lacks errors.setPrepareStackTraceCallback',

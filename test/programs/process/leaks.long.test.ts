@@ -1,11 +1,11 @@
 /** Nothing of the real machine or of Orrery's process reaches a program, and the other way round. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { folderWith } from '../../support/programs/programs.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { printedAlone } from '../alone.ts';
@@ -13,38 +13,31 @@ import { printedAlone } from '../alone.ts';
 const alone = join(import.meta.dirname, '../alone.ts');
 const probe = join(import.meta.dirname, 'probe.mjs');
 const reach = join(import.meta.dirname, 'reach.mjs');
-const versions = [
-  { version: 24, node: process.execPath },
-  { version: 26, node: join(import.meta.dirname, '../../../node_modules/node26/bin/node') },
-];
 
-async function printedBy(node: string, given: string[], env = {}): Promise<Record<string, string[]>> {
-  const { stdout } = await promisify(execFile)(node, given, { cwd: temporaryFolder(), env });
+async function printedBy(given: string[], env = {}): Promise<Record<string, string[]>> {
+  const { stdout } = await promisify(execFile)(process.execPath, given, { cwd: temporaryFolder(), env });
   return JSON.parse(stdout) as Record<string, string[]>;
 }
 
-describe.each(versions)('on Node $version', ({ node, version }) => {
-  beforeEach(({ skip }) => skip(!existsSync(node), `needs Node ${version}`));
-
-  test('zone, locale, flags, a debugger and earlier programs do not show, and no object is shared', async () => {
-    const plain = await printedBy(node, [alone, probe], { TZ: 'UTC', LC_ALL: 'C' });
-    const flags = ['--expose-gc', '--stack-trace-limit=3', '--enable-source-maps', '--inspect=127.0.0.1:0'];
-    const odd = await printedBy(node, [...flags, alone, reach, probe], {
-      TZ: 'Asia/Kolkata',
-      LC_ALL: 'tr_TR.UTF-8',
-      TMPDIR: temporaryFolder(),
-      NODE_OPTIONS: `--max-http-header-size=999 --no-deprecation --tls-min-v1.0 --tls-cipher-list=AES128
+test('zone, locale, flags, a debugger and earlier programs do not show, and no object is shared', async () => {
+  const plain = await printedBy([alone, probe], { TZ: 'UTC', LC_ALL: 'C' });
+  const flags = ['--expose-gc', '--stack-trace-limit=3', '--enable-source-maps', '--inspect=127.0.0.1:0'];
+  const odd = await printedBy([...flags, alone, reach, probe], {
+    TZ: 'Asia/Kolkata',
+    LC_ALL: 'tr_TR.UTF-8',
+    TMPDIR: temporaryFolder(),
+    NODE_OPTIONS: `--max-http-header-size=999 --no-deprecation --tls-min-v1.0 --tls-cipher-list=AES128
         --network-family-autoselection-attempt-timeout=77`.replaceAll(/\s+/gu, ' '),
-    });
-    expect(plain[probe]!.at(-1)).toBe("callback 'alone-00'");
-    expect(plain[probe]!.join('\n')).not.toContain(import.meta.dirname);
-    expect(odd[probe]).toEqual(plain[probe]);
-    expect(odd[reach]).toEqual(['searched']);
   });
+  expect(plain[probe]!.at(-1)).toBe("callback 'alone-00'");
+  expect(plain[probe]!.join('\n')).not.toContain(import.meta.dirname);
+  expect(odd[probe]).toEqual(plain[probe]);
+  expect(odd[reach]).toEqual(['searched']);
+});
 
-  test('the collector, which empties a WeakRef and runs a finalizer under real Node, does not show', async () => {
-    const folder = folderWith({
-      'weak.mjs': `let isFinalized = false;
+test('the collector, which empties a WeakRef and runs a finalizer under real Node, does not show', async () => {
+  const folder = folderWith({
+    'weak.mjs': `let isFinalized = false;
         globalThis.registry = new FinalizationRegistry(() => (isFinalized = true));
         const weak = new WeakRef({});
         registry.register(weak.deref());
@@ -53,17 +46,16 @@ describe.each(versions)('on Node $version', ({ node, version }) => {
           globalThis.garbage = Array.from({ length: 100_000 }, () => []);
         }
         console.log(JSON.stringify([weak.deref() === undefined, isFinalized]));`,
-    });
-    const weak = join(folder, 'weak.mjs');
-    const collectOften = ['--gc-global', '--max-semi-space-size=1'];
-    expect(await printedBy(node, [...collectOften, weak])).toEqual([true, true]);
-    expect(await printedBy(node, [...collectOften, alone, weak])).toEqual({ [weak]: ['[false,false]'] });
   });
+  const weak = join(folder, 'weak.mjs');
+  const collectOften = ['--gc-global', '--max-semi-space-size=1'];
+  expect(await printedBy([...collectOften, weak])).toEqual([true, true]);
+  expect(await printedBy([...collectOften, alone, weak])).toEqual({ [weak]: ['[false,false]'] });
 });
 
 test('the seed decides all that is drawn, and a test runner changes nothing', async () => {
   const [first, other] = [await printedAlone(probe, 1), await printedAlone(probe, 2)];
-  expect(first).toEqual((await printedBy(process.execPath, [alone, probe]))[probe]);
+  expect(first).toEqual((await printedBy([alone, probe]))[probe]);
   const changed = first.filter((line, at) => line !== other[at]).map((line) => line.split(' ')[0]);
   expect(changed).toEqual(['drawnBytes', 'drawnKeys', 'drawnSignatures', 'drawnByWebCrypto']);
 });
@@ -109,7 +101,7 @@ test('calling every function of every module touches no real file or socket, and
   });
   const caller = join(folder, 'caller.mjs');
   // The child would not end with a real timer or server.
-  const lines = (await printedBy(process.execPath, [alone, caller]))[caller]!;
+  const lines = (await printedBy([alone, caller]))[caller]!;
   expect(lines.slice(0, 3)).toEqual(['refused', 'true false', expect.stringContaining('Orrery does not simulate')]);
   expect([readdirSync(real), readFileSync(secret, 'utf8')]).toEqual([['secret.txt'], 'HIDDEN=words']);
   const later = connect(port, '127.0.0.1');

@@ -1,7 +1,7 @@
 /**
  * A store of images for one test, in which buildah finds a stand-in for the base image of Orrery's Dockerfiles.
  *
- * Tests pull no public image. The stand-in has what the public one has: a minimal Debian 12, Node 24 and npm 11 in
+ * Tests pull no public image. The stand-in has what the public one has: a minimal Debian 12, Node 26 and npm 11 in
  * /usr/local, and the user `node`. It is made of Debian's and npm's packages, and also trusts the certificates that this
  * machine trusts, so that a build reaches the same package registries. A build also gets this machine's cache of npm,
  * which spares it the downloads and keeps them out of the image.
@@ -55,7 +55,7 @@ export function needsContainers(context: TestContext, programs: readonly string[
 }
 
 function fillRoot(root: string): void {
-  execute(['mmdebstrap', '--quiet', '--variant=apt', 'bookworm', root, debianMirror()]);
+  execute(['mmdebstrap', '--quiet', '--variant=apt', '--include=libatomic1', 'bookworm', root, debianMirror()]);
   cpSync(join(repositoryRoot, `node_modules/node-linux-${process.arch}/bin/node`), join(root, 'usr/local/bin/node'));
   execute(['npm', 'install', '--global', '--prefix', join(root, 'usr/local'), '--no-audit', 'npm@11']);
   appendFileSync(join(root, 'etc/passwd'), 'node:x:1000:1000::/home/node:/bin/bash\n');

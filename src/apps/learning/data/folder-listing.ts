@@ -112,7 +112,7 @@ export async function listFolder(
       const formatByExtension = jsonTables.has(entryName)
         ? 'jsonl'
         : formats.find((format) => fileEndings[format].test(entryName));
-      const stats = statSync(path, { throwIfNoEntry: formatByExtension !== undefined });
+      const stats = formatByExtension === undefined ? statSync(path, { throwIfNoEntry: false }) : statSync(path);
       if (stats?.isDirectory() === true) {
         folders.push({ name, path });
         continue;

@@ -14,7 +14,7 @@ export interface MachineCheck {
 }
 
 /** The oldest supported version of Node. */
-const oldestNodeMajor = 24;
+const oldestNodeMajor = 26;
 
 /**
  * The smallest module that uses SIMD: one function that makes a v128 and drops it
@@ -60,7 +60,7 @@ function checkThreads(): Promise<MachineCheck> {
   return new Promise((settle) => {
     const worker = new Worker("require('node:worker_threads').parentPort.postMessage('here')", { eval: true });
     worker.once('message', () => settle({ name: 'Worker threads', state: 'ok', words: 'available' }));
-    worker.once('error', (error) => settle({ name: 'Worker threads', state: 'missing', words: error.message }));
+    worker.once('error', (error: Error) => settle({ name: 'Worker threads', state: 'missing', words: error.message }));
   });
 }
 

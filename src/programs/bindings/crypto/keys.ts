@@ -31,7 +31,6 @@ export class Keys {
   readonly #Handle: new () => KeyHandle;
   readonly #keyObjects = new WeakMap<object, unknown[]>();
   readonly #webKeys = new WeakMap<object, unknown[]>();
-  readonly #noKeyErrors: Record<string, Error> = {};
   #WebKey: WebKeyClass | undefined;
 
   constructor(runtime: Runtime) {
@@ -77,11 +76,10 @@ export class Keys {
     };
   }
 
-  /** Node 24 asks whether a value is a key by catching this error, so it is made only once. */
   #throwNoKey(type: string): never {
     type Errors = { codes: { ERR_INVALID_THIS: new (type: string) => Error } };
     const { codes } = this.#runtime.library.require<Errors>('internal/errors');
-    throw (this.#noKeyErrors[type] ??= new codes.ERR_INVALID_THIS(type));
+    throw new codes.ERR_INVALID_THIS(type);
   }
 
   plans(): Record<string, Plan> {

@@ -62,10 +62,10 @@ export function refuseStoredKeys(runtime: Runtime, given: readonly unknown[]): v
   if (given.some(isStored)) runtime.refuse('keys that are given as a URL', 'read the key, and pass its text');
 }
 
-/** Earlier releases of Node 24 pass keys in other arguments. */
+/** Early releases of Node 26 may pass keys in other arguments. */
 export function needKeyFormats(runtime: Runtime, what: string): void {
   if (native()['kCryptoJobWebCrypto'] !== undefined && native()['kKeyFormatRawPrivate'] !== undefined) return;
-  runtime.refuse(`${what} on Node ${process.version}`, 'run Orrery with Node 24.21 or 26.10');
+  runtime.refuse(`${what} on Node ${process.version}`, 'run Orrery with Node 26.15');
 }
 
 export const drawOf =

@@ -222,7 +222,7 @@ async function compileWithBundler(path: string, format?: Format): Promise<Output
     ...(isAsBabel && { supported: { 'dynamic-import': false } }),
     plugins: format === 'esm' ? [keepingModuleFormat] : [],
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     keepNames: true,
     sourcemap: 'external',
     write: false,

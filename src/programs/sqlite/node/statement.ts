@@ -1,5 +1,4 @@
 /** `StatementSync` of node:sqlite, and its iterator. */
-import { nodeMajor } from '../../runtime/globals.ts';
 import type { Statement } from '../statement.ts';
 import type { SqlValue } from '../values.ts';
 import { readArgument, requireState } from './arguments.ts';
@@ -89,7 +88,7 @@ export class StatementSync {
 
   get(...given: unknown[]): object | undefined {
     this.#begin(given);
-    const row = this.#use((statement) => statement.first({ checksCommit: nodeMajor >= 26 }));
+    const row = this.#use((statement) => statement.first({ checksCommit: true }));
     return row && this.#toRow(row);
   }
 

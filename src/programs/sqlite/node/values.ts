@@ -1,6 +1,5 @@
 /** The values, parameters and results of node:sqlite. */
 import { types } from 'node:util';
-import { nodeMajor } from '../../runtime/globals.ts';
 import type { Runtime } from '../../runtime/runtime.ts';
 import { codes, SqliteFailure } from '../codes.ts';
 import type { Statement } from '../statement.ts';
@@ -37,7 +36,7 @@ export function toResult(given: unknown): SqlValue {
 
 function bindValue(statement: Statement, index: number, given: unknown): void {
   if (typeof given === 'boolean') return statement.bind(index, BigInt(given));
-  const value = given === undefined && nodeMajor >= 26 ? null : toSqlValue(withView(given));
+  const value = given === undefined ? null : toSqlValue(withView(given));
   if (value !== undefined) return statement.bind(index, value);
   if (typeof given === 'bigint') throw nodeError('ERR_INVALID_ARG_VALUE', 'BigInt value is too large to bind.');
   throw nodeError('ERR_INVALID_ARG_TYPE', `Provided value cannot be bound to SQLite parameter ${index}.`);

@@ -33,7 +33,7 @@ describe('doctor', () => {
   });
 
   it('says what is missing', async () => {
-    expect(checkNode('20.19.0')).toMatchObject({ state: 'missing', words: '20.19.0; 24 or later is needed' });
+    expect(checkNode('24.21.0')).toMatchObject({ state: 'missing', words: '24.21.0; 26 or later is needed' });
     writeFileSync(join(folder, 'file'), '');
     expect(await checkRunsFolder(join(folder, 'file'))).toMatchObject({ state: 'missing' });
     expect(await checkDataFolders({ ORRERY_DATA: join(folder, 'absent') })).toMatchObject([

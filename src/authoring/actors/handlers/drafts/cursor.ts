@@ -24,5 +24,5 @@ export class DraftCursor implements IterableIterator<unknown> {
   }
 }
 
-// The prototype of all iterators has `map`, `toArray` and the like. Node 20 has no name for it.
-Object.setPrototypeOf(DraftCursor.prototype, Object.getPrototypeOf(Object.getPrototypeOf([].values())));
+// The prototype of all iterators has `map`, `toArray` and the like.
+Object.setPrototypeOf(DraftCursor.prototype, Iterator.prototype);

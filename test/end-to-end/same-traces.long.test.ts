@@ -1,30 +1,10 @@
-/**
- * Node 24 and Node 26, with two threads and with one, give one hash for every shipped scenario: the one
- * that is pinned in scenarios/pinned-traces.txt.
- */
-import { execFile } from 'node:child_process';
+/** Neither the number of threads nor a ban on generated code changes a trace. */
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { randomInt } from '../support/random.ts';
-import { pinnedLines } from '../support/simulations/pinned-traces.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { orrery, secondNode, verdictLineOf } from './orrery-process.ts';
-
-const program = fileURLToPath(new URL('print-scenario-traces.ts', import.meta.url));
-
-function otherNode(): string {
-  if (secondNode === undefined) throw new Error('node26 is not installed: npm ci brings it');
-  return secondNode;
-}
-
-test('every protocol takes the same steps, and those that are pinned (npm run pin -- "REASON" pins others)', async () => {
-  // test/scenarios.test.ts compares Node 24 with the same pins.
-  const { stdout } = await promisify(execFile)(otherNode(), [program], { encoding: 'utf8' });
-  expect(stdout.trim().split('\n').sort()).toEqual([...pinnedLines().values()].map(({ line }) => line).sort());
-});
+import { orrery, verdictLineOf } from './orrery-process.ts';
 
 /** Real training is shortened: two rounds go through every kernel, and a fault moves into them. */
 const shortened = ['training.rounds=2', 'faults.massacre.at=round 2', 'training.localEpochs=1', 'nodes.worker=12'];
@@ -32,10 +12,10 @@ const shortened = ['training.rounds=2', 'faults.massacre.at=round 2', 'training.
 test('training computes the same models, whatever the number of threads', async () => {
   const folder = temporaryFolder();
   const sets = shortened.flatMap((set) => ['--set', set]);
-  const run = async (node: string, threads: string, out: string) => {
+  const run = async (threads: string, out: string) => {
     const path = join(repositoryRoot, 'scenarios', 'kill-five-workers.yaml');
     const parameters = ['run', path, ...sets, '--quiet', '--json', '--threads', threads, '--out', out];
-    const { stdout, stderr } = await orrery(parameters, { folder, node });
+    const { stdout, stderr } = await orrery(parameters, { folder });
     expect(stdout, stderr).toMatch(/^\{.*\}\n$/u);
     const { trace, modelHash, events } = JSON.parse(stdout) as {
       trace: string;
@@ -44,7 +24,7 @@ test('training computes the same models, whatever the number of threads', async 
     };
     return { trace, modelHash, events };
   };
-  const [ours, theirs] = await Promise.all([run(process.execPath, '2', 'ours'), run(otherNode(), '1', 'theirs')]);
+  const [ours, theirs] = await Promise.all([run('2', 'ours'), run('1', 'theirs')]);
   expect(ours.trace).toMatch(/^[0-9a-f]{64}$/u);
   expect(theirs).toEqual(ours);
 });

@@ -1,22 +1,17 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { numerics } from '../../src/ml/backend.ts';
 
 const program = fileURLToPath(new URL('print-model-hashes.ts', import.meta.url));
-const node26 = fileURLToPath(new URL('../../node_modules/node26/bin/node', import.meta.url));
 
-/** Standard output of the program under one Node. */
-function hashesUnder(node: string): string {
-  return execFileSync(node, [program], { encoding: 'utf8' });
-}
+const printHashes = (): string => execFileSync(process.execPath, [program], { encoding: 'utf8' });
 
-const hashes = hashesUnder(process.execPath);
+const hashes = printHashes();
 
 test('training repeats bit for bit in a fresh process', () => {
   expect(hashes).toMatch(/^(?:[0-9a-f]{64} [\d. ]+\n){4}$/u);
-  expect(hashesUnder(process.execPath)).toBe(hashes);
+  expect(printHashes()).toBe(hashes);
 });
 
 test('each network has the bits that its part of the numerics tag stands for', () => {
@@ -27,8 +22,4 @@ test('each network has the bits that its part of the numerics tag stands for', (
     softmax: '0fb0ab87227ccbae',
     cnn: '5466571aa50825f5',
   });
-});
-
-test.skipIf(!existsSync(node26))('Node 26 trains the same models (needs Node 26)', () => {
-  expect(hashesUnder(node26)).toBe(hashes);
 });
