@@ -82,6 +82,7 @@ function performance(runtime: Runtime): object {
     setupObservers: ignore,
     installGarbageCollectionTracking: ignore,
     removeGarbageCollectionTracking: ignore,
+    updateGarbageCollectionTracking: ignore,
   };
 }
 

@@ -14,7 +14,7 @@ const names = (text: string): string[] => text.split(/\s+/u);
 /** Settings that only cryptography or resumed sessions would need. */
 const contextSettings = names(`init close addCACert addCRL addRootCerts loadPKCS12 setAllowPartialTrustChain setCert
   setCertificateCompression setCipherSuites setCiphers setDHParam setECDHCurve setKey setMaxProto setMinProto
-  setOptions setSessionIdContext setSessionTimeout setSigalgs setTicketKeys`);
+  setOptions setSessionIdContext setSessionTimeout setSigalgs setTicketKeys useOwnCA`);
 const connectionSettings = names(`enableKeylogCallback enableSessionCallbacks enableTrace getFinished getPeerFinished
   getSession getTLSTicket requestOCSP setKeyCert setSession setVerifyMode writesIssuedByPrevListenerDone`);
 

@@ -73,7 +73,7 @@ function streamClass({ loop }: Runtime, Native: NativeClass): new (mode?: number
 function zlib(runtime: Runtime): object {
   const real = realBinding<Record<string, NativeClass>>('zlib');
   const classes = classNames.map((name) => [name, lentClass(runtime, streamClass(runtime, real[name]!))] as const);
-  return { ...lent(runtime, 'zlib', ['crc32']), ...Object.fromEntries(classes) };
+  return { ...lent(runtime, 'zlib', ['crc32', 'crc32c']), ...Object.fromEntries(classes) };
 }
 
 export const zlibBindings: Makers = { zlib };

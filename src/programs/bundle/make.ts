@@ -50,6 +50,14 @@ function openPathsIn({ inputs }: Metafile, root: string): string[] {
   });
 }
 
+/** A script without its first line and its support. */
+const bodyOf = (code: string): string => code.slice(code.indexOf('\n'), code.lastIndexOf(`})(${supportCode})`));
+
+/** Node evaluates ES modules at once unless one has a top-level `await`, so only then is the script's function async. */
+async function withoutNeedlessAsync(code: string): Promise<string> {
+  return (await hasTopLevelAwait(bodyOf(code))) ? code : code.replace('async function', 'function');
+}
+
 async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inputs: Set<string>): Promise<Bundle> {
   const entry = JSON.stringify(`./${nameIn(root, main)}`);
   // A first file that asks about itself replaces this `require.main` by its own module.
@@ -77,9 +85,10 @@ async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inpu
   const textOf = (name: string): string => outputFiles.find(({ path }) => path.endsWith(name))!.text;
   folders.delete(programFolder);
   const files = Object.fromEntries([...folders].sort().map((folder) => [`${folder}/`, '']));
+  const code = isCommonJs ? textOf('bundle.js') : await withoutNeedlessAsync(textOf('bundle.js'));
   return {
     main: simulatedPath(root, main),
-    ...placeless(withGlobEndings(withImportErrors(textOf('bundle.js'))), textOf('bundle.js.map')),
+    ...placeless(withGlobEndings(withImportErrors(code)), textOf('bundle.js.map')),
     ...(isCommonJs && { isCommonJs }),
     ...(folders.size > 0 && { files }),
   };
@@ -142,7 +151,7 @@ const mixedModulesPattern = /with the "esm" output format|require call is not al
 async function cannotAwait({ compiled, main }: Image, { code, isCommonJs }: Bundle): Promise<boolean> {
   const first = compiled[main];
   if (isCommonJs || first === undefined || readOutline(first).isModule || (await hasTopLevelAwait(first))) return false;
-  return hasTopLevelAwait(code.slice(code.indexOf('\n'), code.lastIndexOf(`})(${supportCode})`)));
+  return hasTopLevelAwait(bodyOf(code));
 }
 
 async function bundleFile(

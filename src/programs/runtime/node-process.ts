@@ -207,17 +207,17 @@ export class NodeProcess implements Runtime {
     });
     if (typeof main !== 'function') return loop.run(() => startImage(this, main, loaded));
 
-    // For Node, the error of an ES module is that of a promise.
+    // For Node, the error of an ES module with a top-level `await` is that of a promise.
     const failed = realm.own((error: unknown) => {
       loaded();
       this.uncaught(error, true);
     });
     const load = realm.own((name: string) => required(this, name));
-    if (this.program.bundle.isCommonJs === true) {
+    if (Reflect.get(main, Symbol.toStringTag) !== 'AsyncFunction') {
       loaded();
       return loop.run(() => void main(load, this.#moduleWatcher));
     }
-    // An ES module runs as a microtask, so its promises settle before its ticks run.
+    // An ES module with a top-level `await` runs as a microtask, so its promises settle before its ticks run.
     const begin = realm.own(() => void main(load, this.#moduleWatcher).then(loaded, failed));
     loop.run(() => void realm.global.Promise.resolve().then(begin));
   }

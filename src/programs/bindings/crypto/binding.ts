@@ -11,7 +11,7 @@ import { schemeMembers, schemePlans } from './random-schemes.ts';
 
 const pureFunctions =
   `getSSLCiphers getCiphers getCipherInfo ECDHConvertKey getCurves getHashes getCachedAliases getMacs
-  getCachedMacAliases oneShotDigest getPqcKeyTypes certVerifySpkac certExportPublicKey certExportChallenge
+  getCachedMacAliases oneShotDigest getPqcKeyTypes isKeyAlgorithmAvailable certVerifySpkac certExportPublicKey certExportChallenge
   timingSafeEqual getFipsCrypto getFipsCryptoGeneration getOpenSSLSecLevelCrypto getBundledRootCertificates`.split(
     /\s+/u,
   );
@@ -57,6 +57,8 @@ function crypto(runtime: Runtime): object {
     ...schemeMembers(runtime),
     ...certificateMembers(runtime, keys),
     secureBuffer: (size: number) => new library.primordials.Uint8Array(size),
+    randomFillSync: (buffer: unknown, offset: number, size: number) =>
+      viewOf(buffer).set(drawOf(runtime)(size), offset),
     secureHeapUsed: ignore,
     startLoadingCertificatesOffThread: ignore,
   };

@@ -49,7 +49,8 @@ export class FileCalls {
 
   /** The error that libuv and Node make of a failed call. */
   errorOf({ code, syscall: inner }: FileError, call: Omit<FileCall, 'run'>): Error {
-    const { path, dest } = call;
+    // `read` takes a descriptor, so its error names no file, even within a call that has opened one.
+    const { path, dest } = inner === 'read' ? { path: undefined, dest: undefined } : call;
     const errno = errorNumber(code);
     const syscall = inner ?? call.syscall;
     const words = realBinding<{ getErrorMessage(errno: number): string }>('uv').getErrorMessage(errno);

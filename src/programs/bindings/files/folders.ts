@@ -52,10 +52,19 @@ function listDeep({ names }: Machine, root: string, encoding: Encoding, hasTypes
   return hasTypes ? [found, types, counts, folders.map((folder) => encoded(folder, encoding))] : found;
 }
 
+/** `O_RDWR`, `O_CREAT` and `O_EXCL` of Linux. */
+const newFileFlags = 0o2 | 0o100 | 0o200;
+
 export function nameCalls(calls: FileCalls): Record<string, CallMaker> {
   const { machine } = calls.runtime;
   const { names } = machine;
   const letter = (): string => letters[Math.floor(machine.random('mkdtemp').uniform() * letters.length)]!;
+  const freeName = (prefix: PathLike): string => {
+    let path: string;
+    do path = textOf(prefix) + Array.from({ length: 6 }, letter).join('');
+    while (names.lookUp(path, false) !== undefined);
+    return path;
+  };
   return {
     rename: (from: PathLike, to: PathLike) => between('rename', from, to, (path, dest) => names.rename(path, dest)),
     link: (from: PathLike, to: PathLike) => between('link', from, to, (path, dest) => names.link(path, dest)),
@@ -70,11 +79,14 @@ export function nameCalls(calls: FileCalls): Record<string, CallMaker> {
       atPath('mkdir', given, (path) => (isRecursive ? names.makeFolders(path, mode) : names.makeFolder(path, mode))),
     mkdtemp: (prefix: PathLike, encoding: Encoding) =>
       atPath('mkdtemp', `${textOf(prefix)}XXXXXX`, () => {
-        let path: string;
-        do path = textOf(prefix) + Array.from({ length: 6 }, letter).join('');
-        while (names.lookUp(path, false) !== undefined);
+        const path = freeName(prefix);
         names.makeFolder(path, 0o700);
         return encoded(path, encoding);
+      }),
+    mkstemp: (prefix: PathLike, encoding: Encoding) =>
+      atPath('mkstemp', `${textOf(prefix)}XXXXXX`, () => {
+        const path = freeName(prefix);
+        return [encoded(path, encoding), machine.descriptors.open(path, newFileFlags, 0o600)];
       }),
     readlink: (given: PathLike, encoding: Encoding) =>
       atPath('readlink', given, (path) => encoded(names.readLink(path), encoding)),

@@ -82,18 +82,34 @@ export function loaderFileBinding(runtime: Runtime): object {
 
 type Field = string | undefined;
 /** A package.json as Node's native code gives it. */
-type Manifest = readonly [name: Field, main: Field, type: string, imports: Field, exports: Field, path: string];
+type Manifest = readonly [
+  name: Field,
+  main: Field,
+  type: string,
+  imports: Field,
+  exports: Field,
+  path: string,
+  isPrivate: boolean | undefined,
+];
 
 function parseManifest(runtime: Runtime, path: string): Manifest {
   const text = readText(runtime, path).trim();
   const asText = (value: unknown): Field => (typeof value === 'string' ? value : undefined);
   const asJson = (value: unknown): Field => (value instanceof Object ? JSON.stringify(value) : asText(value));
   try {
-    const { name, main, type, imports, exports } = JSON.parse(text) as Record<string, unknown>;
+    const { name, main, type, imports, exports, private: isPrivate } = JSON.parse(text) as Record<string, unknown>;
     // Without a type, Node goes by the syntax of each file, as a script does.
     const isCommonJs = type === 'commonjs' && imageOf(runtime).lenient === undefined;
     const knownType = type === 'module' || isCommonJs ? type : 'none';
-    return [asText(name), asText(main), knownType, asJson(imports), asJson(exports), path];
+    return [
+      asText(name),
+      asText(main),
+      knownType,
+      asJson(imports),
+      asJson(exports),
+      path,
+      typeof isPrivate === 'boolean' ? isPrivate : undefined,
+    ];
   } catch {
     throw makeError(runtime, 'ERR_INVALID_PACKAGE_CONFIG', path, undefined, undefined);
   }
@@ -114,12 +130,20 @@ export function manifestBinding(runtime: Runtime): object {
     if (path === '' || folder.endsWith('/node_modules')) return undefined;
     return read(`${folder}/package.json`) ?? findNearest(folder);
   };
+  /** The innermost package around a file, if it and all packages around it are private. Node strips their types. */
+  const findPrivateRoot = (path: string): Manifest | undefined => {
+    const roots = [...path.matchAll(/\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/gu)]
+      .map((match) => read(`${path.slice(0, match.index)}${match[0]}/package.json`))
+      .filter((root) => root !== undefined);
+    return roots.every((root) => root[6] === true) ? roots.at(-1) : undefined;
+  };
   const findType = (place: string): Field => findNearest(pathOf(place))?.[2];
 
   return {
     readPackageJSON: read,
     getNearestParentPackageJSON: findNearest,
     getNearestParentPackageJSONType: findType,
+    getRootPackageJSON: findPrivateRoot,
     getPackageScopeConfig: (url: string) => findNearest(pathOf(url)) ?? '/package.json',
     getPackageType: findType,
     enableCompileCache: () => [cacheDisabled],

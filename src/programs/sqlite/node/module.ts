@@ -12,6 +12,11 @@ import { Session } from './session.ts';
 import { StatementSync, StatementSyncIterator } from './statement.ts';
 import { TagStore } from './tag-store.ts';
 
+type RealSqlite = typeof NodeSqlite & {
+  readonly Database?: typeof NodeSqlite.DatabaseSync;
+  readonly Statement?: typeof NodeSqlite.StatementSync;
+};
+
 /** Gives `own` the keys of `real`. */
 function matchMembers(runtime: Runtime, own: object, real: object): void {
   for (const key of Reflect.ownKeys(own)) if (!Object.hasOwn(real, key)) Reflect.deleteProperty(own, key);
@@ -21,7 +26,7 @@ function matchMembers(runtime: Runtime, own: object, real: object): void {
 }
 
 function sqlite(runtime: Runtime): object {
-  const real = realBinding<typeof NodeSqlite>('sqlite');
+  const real = realBinding<RealSqlite>('sqlite');
   const facade = new Facade(runtime, {
     fromFailure({ message, code }) {
       const errstr = engineOf(runtime).failureOf(code).message;
@@ -35,20 +40,27 @@ function sqlite(runtime: Runtime): object {
   const iterator = facade.expose('StatementSyncIterator', StatementSyncIterator);
   Object.setPrototypeOf(iterator.prototype, Reflect.get(runtime.library.primordials, 'IteratorPrototype'));
 
+  // Later releases of Node 26 name the classes `Database` and `Statement`, and keep the earlier names as aliases.
+  const realDatabase = real.Database ?? real.DatabaseSync;
+  const realStatement = real.Statement ?? real.StatementSync;
+  const Database = facade.expose(
+    realDatabase.name,
+    DatabaseSync,
+    (path, options) => new DatabaseSync(facade, path, options),
+  );
+  const Statement = facade.expose(realStatement.name, StatementSync);
   const module = runtime.realm.adopt({
-    DatabaseSync: facade.expose(
-      'DatabaseSync',
-      DatabaseSync,
-      (path, options) => new DatabaseSync(facade, path, options),
-    ),
-    StatementSync: facade.expose('StatementSync', StatementSync),
+    Database,
+    DatabaseSync: Database,
+    Statement,
+    StatementSync: Statement,
     Session: facade.expose('Session', Session),
     constants: { ...real.constants },
     backup: facade.lend('backup', (_, given) => startBackup(facade, given)),
   });
-  matchMembers(runtime, module.DatabaseSync.prototype, real.DatabaseSync.prototype);
-  matchMembers(runtime, module.StatementSync.prototype, real.StatementSync.prototype);
-  matchMembers(runtime, module, real);
+  matchMembers(runtime, Database.prototype, realDatabase.prototype);
+  matchMembers(runtime, Statement.prototype, realStatement.prototype);
+  matchMembers(runtime, module, { ...real, DatabaseSync: realDatabase, StatementSync: realStatement });
   return module;
 }
 
