@@ -29,7 +29,7 @@ jobs:
           persist-credentials: false
       - name: Own the checkout, as git requires
         run: chown -R root:root .
-      # .ci/install needs micromamba for PostgreSQL 18, Go, Kubernetes, llama.cpp and actionlint.
+      # .ci/install needs micromamba for Python, PostgreSQL 18, Go, Kubernetes, llama.cpp and actionlint.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

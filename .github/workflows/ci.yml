@@ -23,6 +23,10 @@ jobs:
           persist-credentials: false
       - name: Own the checkout, as git requires
         run: chown -R root:root .
+      # .ci/install needs micromamba for Python, Go and PostgreSQL, of which Debian has earlier versions.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       # The history says which tests are next, and which commit was the last to pass.
       - uses: actions/cache/restore@v4
         with:

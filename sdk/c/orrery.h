@@ -1,7 +1,7 @@
 /*
- * Calls a live Orrery node from C99 or C++, through its control API (docs/operate/node-api.md).
+ * Calls a live Orrery node from C23 or C++23, through its control API (docs/operate/node-api.md).
  *
- *   cc -I sdk/c program.c sdk/c/orrery_*.c
+ *   cc -std=c23 -I sdk/c program.c sdk/c/orrery_*.c
  *
  * The library speaks plain HTTP: on a network, others can read the token and all values. README.md says how to add TLS.
  * It has no global state, prints nothing, raises no signal, and does not depend on the locale. Threads may share a
@@ -13,7 +13,6 @@
 #ifndef ORRERY_H
 #define ORRERY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #ifdef __cplusplus
@@ -162,7 +161,7 @@ const orrery_value *orrery_at(const orrery_value *value, size_t place);
 /**
  * Gives the key of a field by its place, or NULL. `size` is as for `orrery_as_text`.
  *
- *   for (size_t at = 0; at < orrery_count(result); at++) puts(orrery_key_at(result, at, NULL));
+ *   for (size_t at = 0; at < orrery_count(result); at++) puts(orrery_key_at(result, at, nullptr));
  */
 const char *orrery_key_at(const orrery_value *object, size_t place, size_t *size);
 
@@ -184,8 +183,8 @@ double orrery_as_number(const orrery_value *value, double otherwise);
  * Gives a text in UTF-8 with a zero after it, or NULL for another kind. A text may hold zeros itself, so its length in
  * bytes goes to `size`, unless that is NULL.
  *
- *   const char *role = orrery_as_text(orrery_get(result, "role"), NULL);
- *   if (role != NULL) puts(role);
+ *   const char *role = orrery_as_text(orrery_get(result, "role"), nullptr);
+ *   if (role != nullptr) puts(role);
  */
 const char *orrery_as_text(const orrery_value *value, size_t *size);
 
@@ -205,7 +204,7 @@ const unsigned char *orrery_as_bytes(const orrery_value *value, size_t *size);
  *
  *   const char *json = "{\"height\": 1}";
  *   input = orrery_from_json(json, strlen(json));
- *   if (input == NULL) fputs("that is not JSON\n", stderr);
+ *   if (input == nullptr) fputs("that is not JSON\n", stderr);
  */
 orrery_value *orrery_from_json(const char *json, size_t size);
 
@@ -213,7 +212,7 @@ orrery_value *orrery_from_json(const char *json, size_t size);
  * Writes that form, as one line for `free`. Returns NULL for a spoiled value, and without memory.
  *
  *   char *json = orrery_to_json(result);
- *   if (json != NULL) puts(json);
+ *   if (json != nullptr) puts(json);
  *   free(json);
  */
 char *orrery_to_json(const orrery_value *value);
@@ -223,7 +222,7 @@ char *orrery_to_json(const orrery_value *value);
 /**
  * How a request ended. Later versions may add outcomes.
  *
- *   orrery_outcome outcome = orrery_call(node, "put", input, NULL, &error);
+ *   orrery_outcome outcome = orrery_call(node, "put", input, nullptr, &error);
  *   if (outcome == ORRERY_DECLINED) puts(error.declined);
  */
 typedef enum orrery_outcome {
@@ -246,7 +245,7 @@ typedef enum orrery_outcome {
  * neither the token nor control characters.
  *
  *   orrery_error why;
- *   if (orrery_call(node, "put", input, NULL, &why) != ORRERY_OK) fprintf(stderr, "%s\n", why.message);
+ *   if (orrery_call(node, "put", input, nullptr, &why) != ORRERY_OK) fprintf(stderr, "%s\n", why.message);
  */
 typedef struct orrery_error {
   orrery_outcome outcome;
@@ -287,7 +286,7 @@ orrery_options orrery_defaults(void);
 /**
  * The address and options of one node. Each request has a connection of its own, follows no redirect and uses no proxy.
  *
- *   orrery_client *local = orrery_open("http://127.0.0.1:7070", NULL, &error);
+ *   orrery_client *local = orrery_open("http://127.0.0.1:7070", nullptr, &error);
  *   orrery_close(local);
  */
 typedef struct orrery_client orrery_client;
@@ -299,7 +298,7 @@ typedef struct orrery_client orrery_client;
  *   orrery_options options = orrery_defaults();
  *   options.token_file = "keys/control.token";
  *   node = orrery_open("http://127.0.0.1:7070", &options, &error);
- *   if (node == NULL) fprintf(stderr, "%s\n", error.message);
+ *   if (node == nullptr) fprintf(stderr, "%s\n", error.message);
  */
 orrery_client *orrery_open(const char *address, const orrery_options *options, orrery_error *error);
 
@@ -327,7 +326,7 @@ orrery_outcome orrery_call(const orrery_client *client, const char *operation, c
  * Makes one of the API's other requests, which have no input: GET, POST or DELETE, and a path. The result is an object,
  * or a text for /metrics.
  *
- *   if (orrery_request(node, "GET", "/readyz", NULL, &error) == ORRERY_OK) puts("ready");
+ *   if (orrery_request(node, "GET", "/readyz", nullptr, &error) == ORRERY_OK) puts("ready");
  */
 orrery_outcome orrery_request(const orrery_client *client, const char *method, const char *path, orrery_value **result,
                               orrery_error *error);

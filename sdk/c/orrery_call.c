@@ -23,15 +23,15 @@ static void write_head(const orrery_client *client, const question *asked, char 
 /* Frees the answer, but for its field `result`. */
 static orrery_value *result_of(orrery_value *answer) {
   const orrery_value *wanted = orrery_get(answer, "result");
-  orrery_value *result = NULL;
-  for (size_t place = 0; wanted != NULL && result == NULL; place++) {
+  orrery_value *result = nullptr;
+  for (size_t place = 0; wanted != nullptr && result == nullptr; place++) {
     if (answer->as.parts[place] != wanted) continue;
     result = answer->as.parts[place];
     answer->as.parts[place] = answer->as.parts[--answer->size];
     free(result->key);
-    result->key = NULL;
+    result->key = nullptr;
     result->key_size = 0;
-    result->owner = NULL;
+    result->owner = nullptr;
   }
   orrery_free(answer);
   return result;
@@ -52,14 +52,14 @@ static orrery_outcome read_result(const question *asked, const orr_buffer *body,
   if (lacks_memory) return ORRERY_NO_MEMORY;
   if (orrery_kind_of(*result) != ORRERY_OBJECT) return ORRERY_BAD_ANSWER;
   if (asked->is_operation) *result = result_of(*result);
-  return *result == NULL ? ORRERY_BAD_ANSWER : ORRERY_OK;
+  return *result == nullptr ? ORRERY_BAD_ANSWER : ORRERY_OK;
 }
 
 static orrery_outcome attempt(const orrery_client *client, const question *asked, orrery_value **result,
                               orrery_error *error) {
   char head[head_bytes_max];
   orr_answer answer;
-  orrery_value *value = NULL;
+  orrery_value *value = nullptr;
   orr_clear_error(error);
   write_head(client, asked, head);
   orrery_outcome outcome = orr_exchange(&(orr_request){client, head, &asked->body}, &answer);
@@ -67,7 +67,7 @@ static orrery_outcome attempt(const orrery_client *client, const question *asked
   bool is_success = outcome == ORRERY_OK && answer.status / 100 == 2;
   if (is_success) outcome = read_result(asked, &answer.body, &value);
   if (!is_success || outcome != ORRERY_OK) outcome = orr_explain(client, outcome, &answer, error);
-  if (outcome == ORRERY_OK && result != NULL) *result = value;
+  if (outcome == ORRERY_OK && result != nullptr) *result = value;
   else orrery_free(value);
   free(answer.body.bytes);
   return outcome;
@@ -87,26 +87,26 @@ static orrery_outcome ask(const orrery_client *client, const question *asked, or
 
 /* It can neither leave the request's line, nor lead to another path. */
 static bool is_path(const char *text) {
-  return orr_is_name(text, "-._~:@!$&'()*+,;=/") && text[0] != '\0' && text[0] != '.' && strstr(text, "/.") == NULL;
+  return orr_is_name(text, "-._~:@!$&'()*+,;=/") && text[0] != '\0' && text[0] != '.' && strstr(text, "/.") == nullptr;
 }
 
 static bool begin(const orrery_client *client, orrery_value **result, orrery_error *error) {
-  if (result != NULL) *result = NULL;
+  if (result != nullptr) *result = nullptr;
   orr_clear_error(error);
-  if (client == NULL) orr_fail(error, ORRERY_BAD_CALL, "the client is NULL: see the error of orrery_open");
-  return client != NULL;
+  if (client == nullptr) orr_fail(error, ORRERY_BAD_CALL, "the client is NULL: see the error of orrery_open");
+  return client != nullptr;
 }
 
 orrery_outcome orrery_call(const orrery_client *client, const char *operation, const orrery_value *input,
                            orrery_value **result, orrery_error *error) {
-  static const orrery_value no_fields = {ORRERY_OBJECT, ORR_SOUND, NULL, NULL, 0, 0, {false}};
+  static const orrery_value no_fields = {ORRERY_OBJECT, ORR_SOUND, nullptr, nullptr, 0, 0, {false}};
   orrery_error unread;
-  if (error == NULL) error = &unread;
+  if (error == nullptr) error = &unread;
   if (!begin(client, result, error)) return error->outcome;
   if (!is_path(operation)) {
     return orr_fail(error, ORRERY_BAD_CALL, "the name of an operation is like chain.block, of at most 255 bytes");
   }
-  if (input == NULL) input = &no_fields;
+  if (input == nullptr) input = &no_fields;
   if (input->flaw == ORR_SOUND && input->kind != ORRERY_OBJECT) {
     return orr_fail(error, ORRERY_BAD_CALL, "the input must be an object: begin with orrery_object()");
   }
@@ -122,13 +122,13 @@ orrery_outcome orrery_call(const orrery_client *client, const char *operation, c
 }
 
 static bool is_method(const char *word) {
-  return word != NULL && (strcmp(word, "GET") == 0 || strcmp(word, "POST") == 0 || strcmp(word, "DELETE") == 0);
+  return word != nullptr && (strcmp(word, "GET") == 0 || strcmp(word, "POST") == 0 || strcmp(word, "DELETE") == 0);
 }
 
 orrery_outcome orrery_request(const orrery_client *client, const char *method, const char *path, orrery_value **result,
                               orrery_error *error) {
   orrery_error unread;
-  if (error == NULL) error = &unread;
+  if (error == nullptr) error = &unread;
   if (!begin(client, result, error)) return error->outcome;
   if (!is_method(method)) return orr_fail(error, ORRERY_BAD_CALL, "the method must be GET, POST or DELETE");
   if (!is_path(path) || path[0] != '/') {

@@ -12,10 +12,10 @@ void orr_erase(void *secret, size_t size) {
 }
 
 bool orr_is_name(const char *text, const char *signs) {
-  if (text == NULL || strlen(text) > ORR_NAME_BYTES_MAX) return false;
+  if (text == nullptr || strlen(text) > ORR_NAME_BYTES_MAX) return false;
   for (; *text != '\0'; text++) {
     bool is_letter = (*text >= 'a' && *text <= 'z') || (*text >= 'A' && *text <= 'Z');
-    if (!is_letter && !(*text >= '0' && *text <= '9') && strchr(signs, *text) == NULL) return false;
+    if (!is_letter && !(*text >= '0' && *text <= '9') && strchr(signs, *text) == nullptr) return false;
   }
   return true;
 }
@@ -25,7 +25,7 @@ static bool take_port(orrery_client *client, const char *rest) {
   size_t digits = strlen(rest + 1);
   if (rest[0] != ':' || digits >= sizeof client->port || strspn(rest + 1, "0123456789") != digits) return false;
   memcpy(client->port, rest + 1, digits);
-  long port = strtol(client->port, NULL, 10);
+  long port = strtol(client->port, nullptr, 10);
   return port >= 1 && port <= 65535;
 }
 
@@ -46,8 +46,8 @@ static bool take_address(orrery_client *client, const char *address) {
 /* The white space around a token is no part of it. */
 static bool take_token(orrery_client *client, const char *token, size_t size) {
   if (size > ORR_TOKEN_BYTES_MAX) return false;
-  while (size > 0 && memchr(" \t\r\n", token[size - 1], 4) != NULL) size--;
-  for (; size > 0 && memchr(" \t\r\n", token[0], 4) != NULL; size--) token++;
+  while (size > 0 && memchr(" \t\r\n", token[size - 1], 4) != nullptr) size--;
+  for (; size > 0 && memchr(" \t\r\n", token[0], 4) != nullptr; size--) token++;
   for (size_t at = 0; at < size; at++) {
     if (token[at] < ' ' || token[at] > '~') return false;
   }
@@ -84,7 +84,7 @@ static orrery_outcome take_token_file(orrery_client *client, const char *path, o
 
 /* Gives what is wrong, or NULL. */
 static const char *take_options(orrery_client *client, const char *address, const orrery_options *options) {
-  if (address != NULL && strncmp(address, "https://", 8) == 0) {
+  if (address != nullptr && strncmp(address, "https://", 8) == 0) {
     return "this library speaks only plain HTTP: give the http:// address of a local tunnel, such as ssh -L or stunnel";
   }
   if (!take_address(client, address)) return "the address of a node is like http://127.0.0.1:7070";
@@ -93,14 +93,14 @@ static const char *take_options(orrery_client *client, const char *address, cons
   }
   if (options->wait_ms_max < 0 || options->wait_ms_max >= day_ms) return "wait_ms_max must be from 0 to 86,399,999";
   if (options->answer_bytes_max == 0) return "answer_bytes_max must be above 0: begin with orrery_defaults()";
-  if (options->token != NULL && options->token_file != NULL) return "give either token or token_file";
-  if (options->token != NULL && !take_token(client, options->token, strlen(options->token))) {
+  if (options->token != nullptr && options->token_file != nullptr) return "give either token or token_file";
+  if (options->token != nullptr && !take_token(client, options->token, strlen(options->token))) {
     return "the token must be printable ASCII, without a line break, and at most 4,096 bytes";
   }
   client->timeout_ms = options->timeout_ms;
   client->wait_ms_max = options->wait_ms_max;
   client->answer_bytes_max = options->answer_bytes_max;
-  return NULL;
+  return nullptr;
 }
 
 orrery_options orrery_defaults(void) {
@@ -108,23 +108,23 @@ orrery_options orrery_defaults(void) {
 }
 
 static orrery_outcome set_up(orrery_client *client, const char *address, orrery_options options, orrery_error *error) {
-  if (client == NULL) return orr_fail(error, ORRERY_NO_MEMORY, "there is no memory for a client");
+  if (client == nullptr) return orr_fail(error, ORRERY_NO_MEMORY, "there is no memory for a client");
   const char *mistake = take_options(client, address, &options);
-  if (mistake != NULL) return orr_fail(error, ORRERY_BAD_CALL, mistake);
-  return options.token_file == NULL ? ORRERY_OK : take_token_file(client, options.token_file, error);
+  if (mistake != nullptr) return orr_fail(error, ORRERY_BAD_CALL, mistake);
+  return options.token_file == nullptr ? ORRERY_OK : take_token_file(client, options.token_file, error);
 }
 
 orrery_client *orrery_open(const char *address, const orrery_options *options, orrery_error *error) {
   orrery_error unread;
-  if (error == NULL) error = &unread;
+  if (error == nullptr) error = &unread;
   orr_clear_error(error);
   orrery_client *client = calloc(1, sizeof *client);
-  if (set_up(client, address, options == NULL ? orrery_defaults() : *options, error) == ORRERY_OK) return client;
+  if (set_up(client, address, options == nullptr ? orrery_defaults() : *options, error) == ORRERY_OK) return client;
   orrery_close(client);
-  return NULL;
+  return nullptr;
 }
 
 void orrery_close(orrery_client *client) {
-  if (client != NULL) orr_erase(client->token, sizeof client->token);
+  if (client != nullptr) orr_erase(client->token, sizeof client->token);
   free(client);
 }

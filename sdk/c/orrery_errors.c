@@ -21,7 +21,7 @@ static bool is_control(const unsigned char *bytes, size_t length) {
 static void show(const orrery_client *client, char *shown, size_t room, const char *text, size_t size) {
   size_t filled = strlen(shown), token_size = strlen(client->token);
   for (size_t at = 0, length; at < size; at += length) {
-    const char *replacement = NULL;
+    const char *replacement = nullptr;
     length = orr_character_size(text + at, size - at);
     if (token_size > 0 && token_size <= size - at && memcmp(text + at, client->token, token_size) == 0) {
       replacement = "[token]";
@@ -30,9 +30,9 @@ static void show(const orrery_client *client, char *shown, size_t room, const ch
       replacement = "\xef\xbf\xbd";
       if (length == 0) length = 1;
     }
-    size_t added = replacement == NULL ? length : strlen(replacement);
+    size_t added = replacement == nullptr ? length : strlen(replacement);
     if (filled + added >= room) break;
-    memcpy(shown + filled, replacement == NULL ? text + at : replacement, added);
+    memcpy(shown + filled, replacement == nullptr ? text + at : replacement, added);
     filled += added;
   }
   shown[filled] = '\0';
@@ -61,8 +61,8 @@ static void say_failed_checks(const orrery_client *client, orrery_error *error, 
 }
 
 static bool asks_to_repeat(int status, const orrery_value *problem) {
-  const char *code = orrery_as_text(orrery_get(problem, "code"), NULL);
-  if (code == NULL) return false;
+  const char *code = orrery_as_text(orrery_get(problem, "code"), nullptr);
+  if (code == nullptr) return false;
   if (status == 429) return strcmp(code, "RATE_LIMITED") == 0;
   if (status == 409) return strcmp(code, "QUOTA_EXCEEDED") == 0;
   return status == 503 && strcmp(code, "BACKPRESSURE") == 0;
@@ -73,7 +73,8 @@ static orrery_outcome outcome_of(int status, const orrery_value *problem) {
   if (asks_to_repeat(status, problem)) return ORRERY_TRY_LATER;
   if (status == 401) return ORRERY_UNAUTHORIZED;
   if (status == 504) return ORRERY_OUTCOME_UNKNOWN;
-  return status == 409 && problem != NULL && orrery_get(problem, "code") == NULL ? ORRERY_DECLINED : ORRERY_REFUSED;
+  bool is_declined = status == 409 && problem != nullptr && orrery_get(problem, "code") == nullptr;
+  return is_declined ? ORRERY_DECLINED : ORRERY_REFUSED;
 }
 
 static orrery_outcome explain_body(const orrery_client *client, const orrery_value *body, orrery_error *error) {
@@ -83,10 +84,10 @@ static orrery_outcome explain_body(const orrery_client *client, const orrery_val
     error->may_have_been_done = false;
     return ORRERY_UNWELL;
   }
-  const orrery_value *problem = orrery_kind_of(message) == ORRERY_TEXT ? body : NULL;
+  const orrery_value *problem = orrery_kind_of(message) == ORRERY_TEXT ? body : nullptr;
   char words[64];
   snprintf(words, sizeof words, " refused: it answered with status %d", error->status);
-  say(client, error, problem == NULL ? words : " refused: ");
+  say(client, error, problem == nullptr ? words : " refused: ");
   show_field(client, error->message, sizeof error->message, message);
   show_field(client, error->code, sizeof error->code, orrery_get(problem, "code"));
   show_field(client, error->declined, sizeof error->declined, orrery_get(problem, "declined"));
@@ -136,7 +137,7 @@ static const char *words_of(orr_flaw flaw) {
 
 orrery_outcome orr_explain_flaw(const orrery_client *client, orr_flaw flaw, const char *field, orrery_error *error) {
   orr_fail(error, flaw == ORR_NO_MEMORY ? ORRERY_NO_MEMORY : ORRERY_BAD_CALL, words_of(flaw));
-  if (field != NULL) {
+  if (field != nullptr) {
     show(client, error->field, sizeof error->field, field, strlen(field));
     say(client, error, ", in the field ");
     say(client, error, field);

@@ -107,7 +107,7 @@ static bool connect_to_host(exchange *http) {
   int failure = getaddrinfo(http->client->host, http->client->port, &hints, &addresses);
   if (failure != 0) return lose(http, gai_strerror(failure));
   bool is_connected = false;
-  for (const struct addrinfo *one = addresses; one != NULL && !is_connected; one = one->ai_next) {
+  for (const struct addrinfo *one = addresses; one != nullptr && !is_connected; one = one->ai_next) {
     is_connected = connect_to(http, one);
   }
   freeaddrinfo(addresses);
@@ -155,7 +155,7 @@ static bool read_line(exchange *http) {
     if (byte == '\n') break;
     http->line[size++] = byte >= 'A' && byte <= 'Z' ? (char)(byte - 'A' + 'a') : byte;
   }
-  while (size > 0 && strchr(" \t\r", http->line[size - 1]) != NULL) size--;
+  while (size > 0 && strchr(" \t\r", http->line[size - 1]) != nullptr) size--;
   http->line[size] = '\0';
   return true;
 }
@@ -167,12 +167,12 @@ static const char *number_in(const char *text, int base, size_t *number) {
   for (int digit; (digit = orr_hex_digit(*at)) >= 0 && digit < base; at++) {
     *number = *number >= SIZE_MAX / 16 ? SIZE_MAX : *number * (size_t)base + (size_t)digit;
   }
-  return at == text ? NULL : at;
+  return at == text ? nullptr : at;
 }
 
 static bool is_decimal(const char *text, size_t *number) {
   const char *end = number_in(text, 10, number);
-  return end != NULL && *end == '\0';
+  return end != nullptr && *end == '\0';
 }
 
 static bool read_status(exchange *http) {
@@ -187,7 +187,7 @@ static bool read_status(exchange *http) {
 
 static bool take_header(exchange *http, framing *frame) {
   char *value = strchr(http->line, ':');
-  if (value == NULL) return reject(http);
+  if (value == nullptr) return reject(http);
   *value++ = '\0';
   value += strspn(value, " \t");
   size_t number;
@@ -235,7 +235,7 @@ static bool read_chunks(exchange *http) {
     http->line_bytes_left = head_bytes_max;
     if (!read_line(http)) return false;
     const char *end = number_in(http->line, 16, &size);
-    if (end == NULL || (*end != '\0' && *end != ';')) return reject(http);
+    if (end == nullptr || (*end != '\0' && *end != ';')) return reject(http);
     if (size == 0) return true;
     if (!read_bytes(http, size) || !read_line(http)) return false;
     if (http->line[0] != '\0') return reject(http);
@@ -268,7 +268,7 @@ orrery_outcome orr_exchange(const orr_request *request, orr_answer *answer) {
   *answer = (orr_answer){.retry_after_ms = -1};
   /* It is too large for the stack of a small thread. */
   exchange *http = calloc(1, sizeof *http);
-  if (http == NULL) return ORRERY_NO_MEMORY;
+  if (http == nullptr) return ORRERY_NO_MEMORY;
   http->client = request->client;
   http->answer = answer;
   http->socket = -1;

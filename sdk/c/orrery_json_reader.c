@@ -17,7 +17,7 @@ static bool take(reader *json, const char *word) {
 }
 
 static void skip_space(reader *json) {
-  while (json->at < json->end && memchr(" \t\n\r", *json->at, 4) != NULL) json->at++;
+  while (json->at < json->end && memchr(" \t\n\r", *json->at, 4) != nullptr) json->at++;
 }
 
 static bool take_sign(reader *json, const char *sign) {
@@ -53,19 +53,19 @@ static bool read_exponent(reader *json, long long *exponent) {
 static orrery_value *read_number(reader *json) {
   const char *start = json->at;
   take(json, "-");
-  if (!take(json, "0") && skip_digits(json) == 0) return NULL;
+  if (!take(json, "0") && skip_digits(json) == 0) return nullptr;
   const char *point = json->at;
   size_t decimals = 0;
-  if (take(json, ".") && (decimals = skip_digits(json)) == 0) return NULL;
+  if (take(json, ".") && (decimals = skip_digits(json)) == 0) return nullptr;
   long long exponent;
-  if (!read_exponent(json, &exponent)) return NULL;
+  if (!read_exponent(json, &exponent)) return nullptr;
   char ending[32];
   snprintf(ending, sizeof ending, "e%lld", exponent - (long long)decimals);
   orr_buffer text = {0};
   orr_append(&text, start, (size_t)(point - start));
   if (decimals > 0) orr_append(&text, point + 1, decimals);
   orr_append_string(&text, ending);
-  return made_from(json, &text, text.has_failed ? NULL : orrery_number(strtod(text.bytes, NULL)));
+  return made_from(json, &text, text.has_failed ? nullptr : orrery_number(strtod(text.bytes, nullptr)));
 }
 
 /* Reads \uXXXX, or gives -1. */
@@ -103,8 +103,8 @@ static bool read_escape(reader *json, orr_buffer *text) {
   static const char letters[] = "\"\\/bfnrt", characters[] = "\"\\/\b\f\n\r\t";
   if (json->end - json->at < 2 || json->at[0] != '\\') return false;
   const char *known = memchr(letters, json->at[1], sizeof letters - 1);
-  if (known != NULL) json->at += 2;
-  long point = known != NULL ? characters[known - letters] : read_code_point(json);
+  if (known != nullptr) json->at += 2;
+  long point = known != nullptr ? characters[known - letters] : read_code_point(json);
   if (point >= 0) append_utf8(text, point);
   return point >= 0;
 }
@@ -122,7 +122,7 @@ static bool read_string(reader *json, orr_buffer *text) {
 
 static orrery_value *read_text(reader *json) {
   orr_buffer text = {0};
-  orrery_value *value = read_string(json, &text) ? orrery_sized_text(text.bytes, text.size) : NULL;
+  orrery_value *value = read_string(json, &text) ? orrery_sized_text(text.bytes, text.size) : nullptr;
   return made_from(json, &text, value);
 }
 
@@ -132,7 +132,7 @@ static bool equals(const orr_buffer *text, const char *word) {
 
 /* Overwrites the digits. */
 static orrery_value *bytes_in(orr_buffer *digits) {
-  if (digits->size % 2 != 0 || strspn(digits->bytes, "0123456789abcdef") != digits->size) return NULL;
+  if (digits->size % 2 != 0 || strspn(digits->bytes, "0123456789abcdef") != digits->size) return nullptr;
   unsigned char *bytes = (unsigned char *)digits->bytes;
   for (size_t at = 0; at < digits->size; at += 2) {
     bytes[at / 2] = (unsigned char)(16 * orr_hex_digit(digits->bytes[at]) + orr_hex_digit(digits->bytes[at + 1]));
@@ -143,13 +143,13 @@ static orrery_value *bytes_in(orr_buffer *digits) {
 static orrery_value *number_in(const orr_buffer *word) {
   if (equals(word, "NaN")) return orrery_number((double)NAN);
   if (equals(word, "Infinity")) return orrery_number(HUGE_VAL);
-  return equals(word, "-Infinity") ? orrery_number(-HUGE_VAL) : NULL;
+  return equals(word, "-Infinity") ? orrery_number(-HUGE_VAL) : nullptr;
 }
 
 /* Reads the rest of an object whose first key has a single $. */
 static orrery_value *read_tagged(reader *json, const orr_buffer *tag) {
   orr_buffer text = {0};
-  orrery_value *value = NULL;
+  orrery_value *value = nullptr;
   if (read_string(json, &text) && take_sign(json, "}")) {
     if (equals(tag, "$bytes")) value = bytes_in(&text);
     if (equals(tag, "$number")) value = number_in(&text);
@@ -160,29 +160,29 @@ static orrery_value *read_tagged(reader *json, const orr_buffer *tag) {
 static orrery_value *read_value(reader *json, int levels);
 
 static bool read_part(reader *json, int levels, orrery_value *owner, const char *key, size_t key_size) {
-  orrery_value *part = levels < ORR_LEVELS_MAX ? read_value(json, levels + 1) : NULL;
-  if (part != NULL) orr_attach(owner, key, key_size, part);
+  orrery_value *part = levels < ORR_LEVELS_MAX ? read_value(json, levels + 1) : nullptr;
+  if (part != nullptr) orr_attach(owner, key, key_size, part);
   json->lacks_memory |= owner->flaw != ORR_SOUND;
-  return part != NULL && !json->lacks_memory;
+  return part != nullptr && !json->lacks_memory;
 }
 
 static orrery_value *closed_by(reader *json, const char *sign, bool is_sound, orrery_value *value) {
   if (is_sound && take_sign(json, sign)) return value;
   orrery_free(value);
-  return NULL;
+  return nullptr;
 }
 
 static orrery_value *read_list(reader *json, int levels) {
   orrery_value *list = orrery_list();
   if (take_sign(json, "]")) return closed_by(json, "", levels < ORR_LEVELS_MAX, list);
   bool is_sound;
-  do is_sound = read_part(json, levels, list, NULL, 0);
+  do is_sound = read_part(json, levels, list, nullptr, 0);
   while (is_sound && take_sign(json, ","));
   return closed_by(json, "]", is_sound, list);
 }
 
 static orrery_value *read_object(reader *json, int levels) {
-  orrery_value *object = orrery_object(), *tagged = NULL;
+  orrery_value *object = orrery_object(), *tagged = nullptr;
   if (take_sign(json, "}")) return closed_by(json, "", levels < ORR_LEVELS_MAX, object);
   orr_buffer key = {0};
   bool is_sound;
@@ -197,7 +197,7 @@ static orrery_value *read_object(reader *json, int levels) {
     is_sound = is_sound && read_part(json, levels, object, key.bytes + escapes, key.size - escapes);
   } while (is_sound && take_sign(json, ","));
   object = closed_by(json, "}", is_sound, object);
-  return made_from(json, &key, tagged != NULL ? tagged : object);
+  return made_from(json, &key, tagged != nullptr ? tagged : object);
 }
 
 static orrery_value *read_any(reader *json, int levels) {
@@ -211,22 +211,22 @@ static orrery_value *read_any(reader *json, int levels) {
 
 static orrery_value *read_value(reader *json, int levels) {
   orrery_value *value = read_any(json, levels);
-  json->lacks_memory |= value != NULL && value->flaw != ORR_SOUND;
+  json->lacks_memory |= value != nullptr && value->flaw != ORR_SOUND;
   if (!json->lacks_memory) return value;
   orrery_free(value);
-  return NULL;
+  return nullptr;
 }
 
 orrery_value *orr_read_json(const char *text, size_t size, bool has_escapes, bool *lacks_memory) {
   *lacks_memory = false;
-  if (text == NULL || !orr_is_utf8(text, size)) return NULL;
+  if (text == nullptr || !orr_is_utf8(text, size)) return nullptr;
   reader json = {text, text + size, has_escapes, false};
   orrery_value *value = read_value(&json, 0);
   *lacks_memory = json.lacks_memory;
   skip_space(&json);
   if (json.at == json.end) return value;
   orrery_free(value);
-  return NULL;
+  return nullptr;
 }
 
 orrery_value *orrery_from_json(const char *json, size_t size) {

@@ -14,7 +14,7 @@ static void write_escape(orr_buffer *json, char character) {
   static const char characters[] = "\"\\\b\f\n\r\t", letters[] = "\"\\bfnrt";
   const char *known = memchr(characters, character, sizeof characters - 1);
   orr_append_string(json, "\\");
-  if (known != NULL) {
+  if (known != nullptr) {
     orr_append(json, &letters[known - characters], 1);
     return;
   }
@@ -41,7 +41,7 @@ static void write_finite(orr_buffer *json, double number) {
   char text[64];
   for (int digits = 15; digits <= 17; digits++) {
     snprintf(text, sizeof text, "%.*g", digits, number == 0 ? 0 : number);
-    if (strtod(text, NULL) == number) break;
+    if (strtod(text, nullptr) == number) break;
   }
   /* The locale's decimal point may be a comma, or have several bytes. */
   size_t whole = strspn(text, "0123456789+-e");
@@ -66,13 +66,13 @@ static void write_bytes(orr_buffer *json, const orrery_value *value) {
 static orr_flaw write_value(orr_buffer *json, const orrery_value *value, int levels, const char **field);
 
 static orr_flaw write_part(orr_buffer *json, const orrery_value *part, int levels, const char **field) {
-  if (part->key != NULL) {
+  if (part->key != nullptr) {
     orr_flaw flaw = write_text(json, part->key[0] == '$' ? "\"$" : "\"", part->key, part->key_size);
     if (flaw != ORR_SOUND) return flaw;
     orr_append_string(json, ":");
   }
   orr_flaw flaw = write_value(json, part, levels, field);
-  if (flaw != ORR_SOUND && *field == NULL) *field = part->key;
+  if (flaw != ORR_SOUND && *field == nullptr) *field = part->key;
   return flaw;
 }
 
@@ -100,8 +100,8 @@ static orr_flaw write_value(orr_buffer *json, const orrery_value *value, int lev
 }
 
 orr_flaw orr_write_json(orr_buffer *json, const orrery_value *value, const char **field) {
-  *field = NULL;
-  orr_flaw flaw = value == NULL ? ORR_NULL_PART : write_value(json, value, 0, field);
+  *field = nullptr;
+  orr_flaw flaw = value == nullptr ? ORR_NULL_PART : write_value(json, value, 0, field);
   return flaw == ORR_SOUND && json->has_failed ? ORR_NO_MEMORY : flaw;
 }
 
@@ -110,5 +110,5 @@ char *orrery_to_json(const orrery_value *value) {
   const char *field;
   if (orr_write_json(&json, value, &field) == ORR_SOUND) return json.bytes;
   free(json.bytes);
-  return NULL;
+  return nullptr;
 }

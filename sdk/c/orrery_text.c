@@ -8,7 +8,7 @@ void orr_append(orr_buffer *buffer, const void *bytes, size_t size) {
   if (needed > buffer->room) {
     size_t room = needed > 2 * buffer->room ? needed : 2 * buffer->room;
     char *grown = realloc(buffer->bytes, room);
-    buffer->has_failed = grown == NULL;
+    buffer->has_failed = grown == nullptr;
     if (buffer->has_failed) return;
     buffer->bytes = grown;
     buffer->room = room;

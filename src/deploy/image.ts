@@ -12,6 +12,20 @@ import { shellWord } from '../platform/user-shell.ts';
 /** The image that Orrery's images are built on. */
 export const baseImage = 'docker.io/library/node:26-bookworm-slim';
 
+/** The image from which a trainer's Python is copied, because Debian's is too old. It has the same Debian. */
+export const pythonImage = 'docker.io/library/python:3.15-slim-bookworm';
+
+/** Debian's packages that the standard library of that Python needs, and that the base image lacks. */
+export const pythonLibraries = [
+  'libexpat1',
+  'libffi8',
+  'libncursesw6',
+  'libreadline8',
+  'libsqlite3-0',
+  'libssl3',
+  'netbase',
+];
+
 /** The working folder in the image. */
 export const imageFolder = '/srv/orrery';
 
@@ -145,8 +159,9 @@ function installLines({ debianPackages }: ImageContents): string[] {
 function pythonLines({ pip }: ImageContents): string[] {
   if (pip === undefined) return [];
   return [
+    `COPY --from=${pythonImage} /usr/local/ /usr/local/`,
     'ENV PATH=/srv/python/bin:$PATH',
-    `RUN python3 -m venv /srv/python && /srv/python/bin/pip install --no-cache-dir ${pip.map(posixShellWord).join(' ')}`,
+    `RUN ldconfig && python3 -m venv /srv/python && /srv/python/bin/pip install --no-cache-dir ${pip.map(posixShellWord).join(' ')}`,
   ];
 }
 

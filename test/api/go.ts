@@ -10,7 +10,7 @@ import { outputOf } from './python.ts';
 
 export function needsGo({ skip }: Pick<TestContext, 'skip'>): void {
   const [, minor = 0] = /go1\.(\d+)/u.exec(String(spawnSync('go', ['version']).stdout)) ?? [];
-  skip(Number(minor) < 26, 'Go 1.26 or later is not on the path');
+  skip(Number(minor) < 27, 'Go 1.27 or later is not on the path');
 }
 
 export const goIn = (folder: string, ...words: string[]): Promise<string> => outputOf('go', '-C', folder, ...words);

@@ -67,7 +67,7 @@ it('a trainer in Python gets its packages and its neighbours, also if it cannot 
     'requirements.txt',
     'train.py',
   ]);
-  expect(project.read('net/Dockerfile')).toMatch(/python3-venv[^]*pip install .*requirements\.txt/u);
+  expect(project.read('net/Dockerfile')).toMatch(/COPY --from=\S+python:3\.15[^]*pip install .*requirements\.txt/u);
 });
 
 it('Compose mounts the data only into the nodes that read them', async () => {

@@ -87,7 +87,7 @@ export function copyImage(context: string, deployment: string): string {
     path !== '.' && (rule === '*' || matchesGlob(path, rule.replace(/^!/u, '')) || hits(dirname(path), rule));
   const isSent = (path: string): boolean => rules.findLast((rule) => hits(path, rule))?.startsWith('!') ?? true;
   for (const [, from, list] of readFileSync(join(deployment, 'Dockerfile'), 'utf8').matchAll(
-    /^COPY (--from=\S+ )?(.*)/gmu,
+    /^COPY (--from=deployment )?(\[.*)/gmu,
   )) {
     const words = (JSON.parse(list!) as string[]).map((word) => word.replaceAll(/\\(.)/gu, '$1'));
     const target = join(root, posix.resolve('/srv/orrery', words.at(-1)!));

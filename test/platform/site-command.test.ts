@@ -39,6 +39,6 @@ test.each(['docker run image python a.py', 'python ~/a.py', 'python "$HOME/a.py"
 
 const hasSafePath = spawnSync('python3', ['-P', '-c', '']).status === 0;
 
-test.skipIf(!hasSafePath)("the project's module comes first (needs Python 3.11)", () => {
+test.skipIf(!hasSafePath)("the project's module comes first (needs Python)", () => {
   expect(outputOf('python3 -m train')).toBe('project code');
 });

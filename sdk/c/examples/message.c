@@ -13,7 +13,7 @@ static orrery_outcome send_text(const orrery_client *node, const char *to, const
   orrery_value *input = orrery_object();
   orrery_set(input, "to", orrery_text(to));
   orrery_set(input, "text", orrery_text(text));
-  orrery_outcome outcome = orrery_call(node, "send", input, NULL, error);
+  orrery_outcome outcome = orrery_call(node, "send", input, nullptr, error);
   orrery_free(input);
   return outcome;
 }
@@ -26,23 +26,23 @@ static orrery_outcome print_and_confirm(const orrery_client *node, const orrery_
     snprintf(error->message, sizeof error->message, "the message cannot be printed, and stays with the node");
     return ORRERY_BAD_CALL;
   }
-  const char *id = orrery_as_text(orrery_get(message, "id"), NULL);
+  const char *id = orrery_as_text(orrery_get(message, "id"), nullptr);
   orrery_value *input = orrery_set(orrery_object(), "after", orrery_text(id));
-  orrery_outcome outcome = orrery_call(node, "receive", input, NULL, error);
+  orrery_outcome outcome = orrery_call(node, "receive", input, nullptr, error);
   orrery_free(input);
   return outcome;
 }
 
 static orrery_outcome receive_text(const orrery_client *node, orrery_error *error) {
   orrery_value *input = orrery_set(orrery_object(), "waitMs", orrery_number(9000));
-  orrery_value *result = NULL;
+  orrery_value *result = nullptr;
   const orrery_value *oldest;
   orrery_outcome outcome;
   do {
     orrery_free(result);
     outcome = orrery_call(node, "receive", input, &result, error);
     oldest = orrery_at(orrery_get(result, "messages"), 0);
-  } while (outcome == ORRERY_OK && oldest == NULL);
+  } while (outcome == ORRERY_OK && oldest == nullptr);
   if (outcome == ORRERY_OK) outcome = print_and_confirm(node, oldest, error);
   orrery_free(result);
   orrery_free(input);
@@ -60,7 +60,7 @@ int main(int count, char **words) {
   options.token_file = words[2];
   orrery_client *node = orrery_open(words[1], &options, &error);
   orrery_outcome outcome = error.outcome;
-  if (node != NULL) outcome = sends ? send_text(node, words[4], words[5], &error) : receive_text(node, &error);
+  if (node != nullptr) outcome = sends ? send_text(node, words[4], words[5], &error) : receive_text(node, &error);
   orrery_close(node);
   if (outcome == ORRERY_OK) return 0;
   fprintf(stderr, "%s\n", error.message);

@@ -1,11 +1,7 @@
 """Reads a TOML file in bounded time. Python's parser takes quadratic time for a key with many parts."""
 import re
+import tomllib
 from pathlib import Path
-
-try:
-    import tomllib
-except ImportError:  # Before Python 3.11.
-    import tomli as tomllib
 
 BYTES_MAX = 2**20
 DEPTH_MAX = 100

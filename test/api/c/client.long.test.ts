@@ -47,10 +47,12 @@ describe.skipIf(!hasCompilers)('the header (needs a C compiler)', () => {
     const variables = 'orrery_client *node; orrery_error error; orrery_value *input, *result;';
     const program = [...includes, variables, 'void examples() {', ...examples, '}', 'int main() {}', ''];
     writeFileSync(join(folder, 'examples.cpp'), program.join('\n'));
-    outputOf('cc', ['-O1', '-D_GNU_SOURCE', ...warnings, '-c', ...sourcesIn(repositoryRoot)], { cwd: folder });
+    outputOf('cc', ['-std=c23', '-O1', '-D_GNU_SOURCE', ...warnings, '-c', ...sourcesIn(repositoryRoot)], {
+      cwd: folder,
+    });
     const objects = sourcesIn(repositoryRoot).map((source) => source.replace(/.*\/(\w+)\.c$/u, '$1.o'));
     const flags = [...warnings, '-I', join(repositoryRoot, 'sdk', 'c')];
-    outputOf('c++', ['-std=c++11', ...flags, 'examples.cpp', ...objects, '-o', 'examples'], { cwd: folder });
+    outputOf('c++', ['-std=c++23', ...flags, 'examples.cpp', ...objects, '-o', 'examples'], { cwd: folder });
     const symbols = outputOf('nm', objects, { cwd: folder });
     expect(symbols).toMatch(/ T _?orrery_call$/mu);
     expect(symbols.match(/ [bBCD] .*| [A-TV-Z] (?!_?orr(?:ery)?_).*/gu)).toBeNull();

@@ -17,7 +17,7 @@ export function strictFlags(folder: string): string[] {
   writeFileSync(`${probe}.c`, 'int main(void) { return 0; }\n');
   const works =
     spawnSync('cc', [...sanitizers, `${probe}.c`, '-o', probe]).status === 0 && spawnSync(probe).status === 0;
-  return ['-std=c99', ...warnings, ...(works ? sanitizers : [])];
+  return ['-std=c23', ...warnings, ...(works ? sanitizers : [])];
 }
 
 /** Gives the path of the program. */

@@ -10,10 +10,11 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
-import { baseImage } from '../../../src/deploy/image.ts';
+import { baseImage, pythonImage } from '../../../src/deploy/image.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { makeOnce } from '../../tiers/made-once.ts';
 import { skipWithout } from '../platform.ts';
+import { python } from '../python.ts';
 import { temporaryFolder } from '../temporary-folder.ts';
 
 const localCertificates = '/usr/local/share/ca-certificates';
@@ -98,7 +99,7 @@ function lendNpmCache(folder: string): Record<string, string> {
   return { CONTAINERS_CONF: file };
 }
 
-/** The folder of a store with nothing but the stand-in, which the stores of all tests read. */
+/** The folder of a store with nothing but the stand-ins, which the stores of all tests read. */
 function baseStore(): string {
   const files = baseFiles();
   const made = makeOnce('base-image-store', (folder) => {
@@ -114,6 +115,24 @@ function baseStore(): string {
     ];
     buildah('config', ...settings.flatMap((setting) => ['--env', setting]), '--cmd', 'node', container);
     buildah('commit', '--quiet', '--rm', container, baseImage);
+
+    // Of the image of Python only /usr/local is used, so the installation of the tests' Python stands in for it.
+    const prefix = String(spawnSync(python, ['-c', 'import sys; print(sys.base_prefix)']).stdout ?? '').trim();
+    if (prefix === '' || prefix === '/usr') return;
+    const withPython = buildah('from', 'scratch');
+    writeFileSync(join(folder, 'unused'), 'lib/python*/site-packages/*\nlib/python*/test\n**/*.a\n');
+    buildah(
+      'add',
+      '--quiet',
+      '--contextdir',
+      prefix,
+      '--ignorefile',
+      join(folder, 'unused'),
+      withPython,
+      '.',
+      '/usr/local',
+    );
+    buildah('commit', '--quiet', '--rm', withPython, pythonImage);
   });
   return join(made, 'images');
 }

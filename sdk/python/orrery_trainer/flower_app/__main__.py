@@ -12,6 +12,7 @@ from pathlib import Path
 from ..aborts import Abort
 from ..channel import open_channel
 from ..flower_version import require_flower
+from ..toml_file import load_toml
 from .problems import Problem, abort_on_trouble
 from .scripts.guess import guess_scripts
 from .scripts.pins import find_old_pin
@@ -19,8 +20,6 @@ from .scripts.sources import read_texts
 
 
 def _read_project_file(folder: str) -> dict:
-    from ..toml_file import load_toml  # Before Python 3.11, its parser comes with Flower.
-
     try:
         return load_toml(Path(folder, "pyproject.toml"))
     except OSError as error:

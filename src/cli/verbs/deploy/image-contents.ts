@@ -5,7 +5,7 @@ import { basename, dirname, join, posix, resolve } from 'node:path';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { textOf } from '../../../deploy/edited-files.ts';
-import { imageFolder, type BroughtFile, type ImageContents } from '../../../deploy/image.ts';
+import { pythonLibraries, imageFolder, type BroughtFile, type ImageContents } from '../../../deploy/image.ts';
 import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { roleFilesOf } from '../../../scenario/roles/role-files.ts';
 import { filesNamedBy, isInside, isSecret } from '../../../scenario/roles/stored-roles.ts';
@@ -65,7 +65,7 @@ export function imageContents(scenarios: readonly ImagedScenario[], { out, inclu
     .slice(0, 1)
     .map(listed);
   const unchecked = programs.flatMap((one) => (one.isPython ? refuseMissingPackages(one, requirements[0]) : []));
-  const tools = [...(python === undefined ? [] : ['python3-venv']), ...(packages.needsGit ? ['git'] : [])];
+  const tools = [...(python === undefined ? [] : pythonLibraries), ...(packages.needsGit ? ['git'] : [])];
   const needsCertificates = tools.length > 0 || scenarios.some(({ data }) => data.items.some(isFromHub));
   const named = [...code.secrets, ...programs.flatMap(({ left }) => left), ...wanted.flatMap(mentionedBy)];
   const withheld = [...new Set(named)]
