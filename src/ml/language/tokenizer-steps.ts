@@ -6,11 +6,6 @@ import { warnOnce } from '../../kernel/user-code/user-calls.ts';
 import { decodeJson, maybe } from './json-files.ts';
 import { refuse } from './refused.ts';
 
-// TypeScript does not resolve the library's own declaration of this class.
-declare module '@huggingface/tokenizers' {
-  export const ReplaceNormalizer: new (options: { pattern: object }) => { readonly pattern: RegExp };
-}
-
 export const Flag = maybe(Schema.Boolean);
 export const Pattern = Schema.Union([
   Schema.Struct({ String: Schema.String }),
@@ -21,7 +16,8 @@ export const Pattern = Schema.Union([
 export const wordCharacters = String.raw`\p{Alphabetic}\p{M}\p{Nd}\p{Pc}\p{Join_Control}`;
 
 /** The library translates a pattern from the syntax of Oniguruma. */
-export const regExpOf = (pattern: typeof Pattern.Type): RegExp => new LibraryReplace({ pattern }).pattern;
+export const regExpOf = (pattern: typeof Pattern.Type): RegExp =>
+  new LibraryReplace({ type: 'Replace', pattern, content: '' }).pattern!;
 
 export function refuseUnsupported(what: string): never {
   const remedy = 'remove it if the model does not need it, or use another model';

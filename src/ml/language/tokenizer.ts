@@ -40,7 +40,7 @@ export interface Tokenizer {
 /** Runs work whose duration a model's files decide, such as their regular expressions, and may end it by throwing. */
 export type Deadline = <Result>(work: () => Result) => Result;
 
-/** What is used of the library's class, whose declarations TypeScript does not find. */
+/** What is used of the library's class. */
 interface Inner {
   readonly model: SubwordModel;
   decode(tokens: readonly number[], options: { clean_up_tokenization_spaces: boolean }): string;
@@ -153,7 +153,7 @@ function partsOf(
   const steps = { normalizer: null, pre_tokenizer: null, post_processor: null, decoder: JSON.parse(decoder) };
   // Building the tables has no deadline, because it runs none of the file's regular expressions. A vocabulary as large
   // as that of Llama 3 would miss the deadline on a busy machine.
-  const inner: Inner = new LibraryTokenizer({ ...definition, ...steps }, specialTokens);
+  const inner = new LibraryTokenizer({ ...definition, ...steps }, specialTokens) as Inner;
   const idsOf = within(() => textEncodingOf(definition, inner.model));
   // The library drops what a vocabulary lacks, such as the mark for a space after an editor has re-encoded the file.
   const text = inner.decode(

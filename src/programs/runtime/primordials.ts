@@ -57,10 +57,11 @@ function recording(real: typeof Reflect, primordials: Primordials, found: Copy[]
 
 function replaying(global: typeof globalThis, primordials: Primordials, listings: Listings): Partial<typeof Reflect> {
   const { apply, bind, call } = global.Function.prototype;
-  const { ownKeys, defineProperty, getOwnPropertyDescriptor } = global.Reflect;
+  const { get, ownKeys, defineProperty, getOwnPropertyDescriptor } = global.Reflect;
   const copyOf = (owner: Record<PropertyKey, unknown>, { key, kind }: Copy): unknown => {
     if (kind === 'get' || kind === 'set') return bind.call(call, Object.getOwnPropertyDescriptor(owner, key)![kind]);
-    const value = owner[key];
+    // V8 makes `toTemporalInstant` at its first reading, in the realm of the reader.
+    const value: unknown = get(owner, key);
     if (kind === 'value') return value;
     if (kind === 'callOnOwner') return bind.call(value as Call, owner);
     return kind === 'applyOnOwner' ? bind.call(apply, value, owner) : bind.call(kind === 'call' ? call : apply, value);

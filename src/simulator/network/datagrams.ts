@@ -107,7 +107,7 @@ export class Datagrams {
   #travel(frame: Frame, { verdict, fault, delayUs, delayedBy, named }: Judgement): void {
     const { world } = this.#parts;
     const environment = this.#hazardsOf(frame);
-    if (delayedBy.length > 0) for (const delaying of delayedBy) world.hit(delaying, frame, 'delay');
+    for (const delaying of delayedBy) world.hit(delaying, frame, 'delay');
     const byRule = verdict.kind === 'tamper' || verdict.kind === 'corrupt';
     const altered = byRule || (!named && happens(frame, purposes.corrupt, environment.corrupt));
     if (altered) {

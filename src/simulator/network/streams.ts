@@ -129,7 +129,7 @@ export class SimStreams {
       if (!judgement.named) world.struck(frame, { fault, verdict: 'break', delayUs: 0 });
       return this.#breaks.break(connection, frame.from, 'broken', frame.drawKey);
     }
-    if (judgement.delayedBy.length > 0) for (const delaying of judgement.delayedBy) world.hit(delaying, frame, 'delay');
+    for (const delaying of judgement.delayedBy) world.hit(delaying, frame, 'delay');
     if (verdict.kind !== 'tamper') return this.#launch(connection, direction, channel, frame, judgement);
     world.fate(frame, 'altered');
     if (!judgement.named) world.struck(frame, { fault, verdict: 'tamper', delayUs: judgement.delayUs });

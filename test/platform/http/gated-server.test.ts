@@ -108,7 +108,7 @@ it.each([
   onTestFinished(() => void unsubscribe('http.server.request.start', count));
   const socket = await open('');
   expect(await text(socket.end(bytes.repeat(100)))).toMatch(new RegExp(`^HTTP/1.1 ${status} `, 'u'));
-  expect([refusals, parsed]).toEqual([['malformed'], 2]);
+  expect([refusals, parsed]).toEqual([['malformed'], 1]);
 });
 
 it.each([

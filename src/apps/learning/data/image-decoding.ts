@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import decodeJpeg, { init as startJpeg } from '@jsquash/jpeg/decode.js';
+import makeJpegDecoder from '@jsquash/jpeg/codec/dec/mozjpeg_dec.js';
 import { decode as decodePng, init as startPng } from '@jsquash/png/decode.js';
 import { viewOf } from '../../../ml/data/arrays/stored-array.ts';
 import { upright, type DecodedImage } from '../../../ml/data/images/pixel-planes.ts';
@@ -20,18 +20,24 @@ const damaged = 'the image is cut short or damaged';
 
 const binary = (path: string): Promise<Uint8Array<ArrayBuffer>> =>
   readFile(createRequire(import.meta.url).resolve(path));
-const jpegBinary = await binary('@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm');
-await startPng(await binary('@jsquash/png/codec/pkg/squoosh_png_bg.wasm'));
+const jpegModule = await WebAssembly.compile(await binary('@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm'));
+await startPng({ module: await binary('@jsquash/png/codec/pkg/squoosh_png_bg.wasm') });
 
-function restartJpeg(): Promise<void> {
+/** The library's own `decode` has no way to see the warnings of libjpeg, so its codec is used directly. */
+function startJpeg(): ReturnType<typeof makeJpegDecoder> {
   // libjpeg only warns where data are missing, and fills the rest of the image with grey.
   const printErr = (warning: string): void => {
     if (/premature end|bad huffman code/iu.test(warning)) throw new Error(warning);
   };
-  const options = { wasmBinary: jpegBinary, printErr };
-  return startJpeg(options as Parameters<typeof startJpeg>[0]);
+  const instantiateWasm = (imports: WebAssembly.Imports, receive: (instance: WebAssembly.Instance) => void): object => {
+    const instance = new WebAssembly.Instance(jpegModule, imports);
+    receive(instance);
+    return instance.exports;
+  };
+  const options = { instantiateWasm, printErr };
+  return makeJpegDecoder(options as Parameters<typeof makeJpegDecoder>[0]);
 }
-await restartJpeg();
+let jpegDecoder = await startJpeg();
 
 /** The pixels of a file, turned as its metadata say, or why there are none. Its first bytes tell its format. */
 export async function decodeImage(bytes: Uint8Array): Promise<DecodedImage | string> {
@@ -46,20 +52,14 @@ export async function decodeImage(bytes: Uint8Array): Promise<DecodedImage | str
   }
   const { buffer } = new Uint8Array(bytes);
   try {
-    if (!isPng) return upright(await decodeJpeg(buffer, { preserveOrientation: false }), orientationOf(bytes, 'jpeg'));
-    const image = await (bytes[pngDepthAt] === 16 ? decodeDeepPng(buffer) : decodePng(buffer));
-    return upright(image, orientationOf(bytes, 'png'));
+    const image = isPng
+      ? await (bytes[pngDepthAt] === 16 ? decodePng(buffer, { bitDepth: 16 }) : decodePng(buffer))
+      : jpegDecoder.decode(buffer, false);
+    return image === null ? damaged : upright(image, orientationOf(bytes, isPng ? 'png' : 'jpeg'));
   } catch {
-    if (!isPng) await restartJpeg(); // After an error it has not freed its memory.
+    if (!isPng) jpegDecoder = await startJpeg(); // After an error it has not freed its memory.
     return damaged;
   }
-}
-
-async function decodeDeepPng(buffer: ArrayBuffer): Promise<DecodedImage> {
-  const decoded = await decodePng(buffer, { bitDepth: 16 });
-  const { data, height, width } = decoded;
-  decoded.free();
-  return { data, height, width };
 }
 
 /** The size in the frame header (ITU-T T.81, B.2.2), or why the file is not read. */

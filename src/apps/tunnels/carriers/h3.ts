@@ -1,9 +1,10 @@
 /** The carrier `h3`: HTTP/3 over the optional library @matrixai/quic. It serves to check correctness, and is slow. */
 import { createHmac, randomBytes, randomFillSync, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
-import { createRequire } from 'node:module';
+import { findPackageJSON } from 'node:module';
 import { isIP } from 'node:net';
 import { rootCertificates } from 'node:tls';
+import { pathToFileURL } from 'node:url';
 import type { QUICClient, QUICConnection, QUICServer, QUICSocket, QUICStream, TLSVerifyCallback } from '@matrixai/quic';
 import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
 import { authorityOf, CarrierFailure, type CarrierLimits, type Certificate, type Dialing } from './carrier.ts';
@@ -17,6 +18,12 @@ type Logger = NonNullable<ConstructorParameters<typeof QUICServer>[0]['logger']>
 
 const ignore = (): undefined => undefined;
 
+/** The URL of the library's own copy of @matrixai/logger, which `require` cannot resolve. */
+function findLogger(): string {
+  const manifest = findPackageJSON('@matrixai/logger', import.meta.resolve('@matrixai/quic'))!;
+  return new URL('dist/index.js', pathToFileURL(manifest)).href;
+}
+
 /** The library, and the options that both ends give it. */
 async function loadQuic({ idleMs }: CarrierLimits) {
   const quic = await import('@matrixai/quic').catch(() => {
@@ -26,7 +33,7 @@ async function loadQuic({ idleMs }: CarrierLimits) {
     );
   });
   // Without a logger of its own kind, the library prints every event.
-  const loggers = createRequire(createRequire(import.meta.url).resolve('@matrixai/quic'))('@matrixai/logger') as {
+  const loggers = (await import(findLogger())) as {
     default: new (key: string, level: number, handlers: []) => Logger;
     LogLevel: { SILENT: number };
   };

@@ -30,7 +30,7 @@ const following = { queued: 'preparing', preparing: 'running', running: 'finishe
 /** What a registrar makes of a list. The ids of its submissions begin with `side`. */
 function after(list: readonly TrainingEntry[], history: readonly string[], side: string): readonly TrainingEntry[] {
   return history.reduce((trainings, event, index) => {
-    if (event === 'submit') return [...trainings, queued(side + index, trainings.length + 1)];
+    if (event === 'submit') return trainings.concat(queued(side + index, trainings.length + 1));
     const open = trainings.filter((training) => !hasTrainingEnded(training)).at(event === 'stop last' ? -1 : 0);
     if (open === undefined) return trainings;
     const state = event === 'advance' ? following[open.state as keyof typeof following] : 'stopped';
