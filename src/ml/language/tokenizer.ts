@@ -153,7 +153,7 @@ function partsOf(
   const steps = { normalizer: null, pre_tokenizer: null, post_processor: null, decoder: JSON.parse(decoder) };
   // Building the tables has no deadline, because it runs none of the file's regular expressions. A vocabulary as large
   // as that of Llama 3 would miss the deadline on a busy machine.
-  const inner = new LibraryTokenizer({ ...definition, ...steps }, specialTokens) as Inner;
+  const inner = new LibraryTokenizer({ ...definition, ...steps }, specialTokens) as unknown as Inner;
   const idsOf = within(() => textEncodingOf(definition, inner.model));
   // The library drops what a vocabulary lacks, such as the mark for a space after an editor has re-encoded the file.
   const text = inner.decode(

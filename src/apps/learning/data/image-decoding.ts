@@ -2,10 +2,8 @@
  * Decodes PNG and JPEG files by WebAssembly, which gives the same pixels on every machine. Loaded only where a folder
  * has images.
  */
-import { readFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
-import makeJpegDecoder from '@jsquash/jpeg/codec/dec/mozjpeg_dec.js';
-import { decode as decodePng, init as startPng } from '@jsquash/png/decode.js';
+import decodeJpeg, { init as startJpeg } from '@jsquash/jpeg/decode.js';
+import { decode as decodePng } from '@jsquash/png/decode.js';
 import { viewOf } from '../../../ml/data/arrays/stored-array.ts';
 import { upright, type DecodedImage } from '../../../ml/data/images/pixel-planes.ts';
 import type { ImageSize } from '../../../ml/data/own-options.ts';
@@ -18,26 +16,15 @@ const sideMax = 65_535;
 const pngDepthAt = 24;
 const damaged = 'the image is cut short or damaged';
 
-const binary = (path: string): Promise<Uint8Array<ArrayBuffer>> =>
-  readFile(createRequire(import.meta.url).resolve(path));
-const jpegModule = await WebAssembly.compile(await binary('@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm'));
-await startPng({ module: await binary('@jsquash/png/codec/pkg/squoosh_png_bg.wasm') });
-
-/** The library's own `decode` has no way to see the warnings of libjpeg, so its codec is used directly. */
-function startJpeg(): ReturnType<typeof makeJpegDecoder> {
+function restartJpeg(): Promise<void> {
   // libjpeg only warns where data are missing, and fills the rest of the image with grey.
   const printErr = (warning: string): void => {
     if (/premature end|bad huffman code/iu.test(warning)) throw new Error(warning);
   };
-  const instantiateWasm = (imports: WebAssembly.Imports, receive: (instance: WebAssembly.Instance) => void): object => {
-    const instance = new WebAssembly.Instance(jpegModule, imports);
-    receive(instance);
-    return instance.exports;
-  };
-  const options = { instantiateWasm, printErr };
-  return makeJpegDecoder(options as Parameters<typeof makeJpegDecoder>[0]);
+  // The library hands options that it does not declare to its codec.
+  return startJpeg({ printErr } as Parameters<typeof startJpeg>[0]);
 }
-let jpegDecoder = await startJpeg();
+await restartJpeg();
 
 /** The pixels of a file, turned as its metadata say, or why there are none. Its first bytes tell its format. */
 export async function decodeImage(bytes: Uint8Array): Promise<DecodedImage | string> {
@@ -52,12 +39,11 @@ export async function decodeImage(bytes: Uint8Array): Promise<DecodedImage | str
   }
   const { buffer } = new Uint8Array(bytes);
   try {
-    const image = isPng
-      ? await (bytes[pngDepthAt] === 16 ? decodePng(buffer, { bitDepth: 16 }) : decodePng(buffer))
-      : jpegDecoder.decode(buffer, false);
-    return image === null ? damaged : upright(image, orientationOf(bytes, isPng ? 'png' : 'jpeg'));
+    if (!isPng) return upright(await decodeJpeg(buffer, { preserveOrientation: false }), orientationOf(bytes, 'jpeg'));
+    const image = await (bytes[pngDepthAt] === 16 ? decodePng(buffer, { bitDepth: 16 }) : decodePng(buffer));
+    return upright(image, orientationOf(bytes, 'png'));
   } catch {
-    if (!isPng) jpegDecoder = await startJpeg(); // After an error it has not freed its memory.
+    if (!isPng) await restartJpeg(); // After an error it has not freed its memory.
     return damaged;
   }
 }
