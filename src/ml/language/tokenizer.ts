@@ -40,9 +40,17 @@ export interface Tokenizer {
 /** Runs work whose duration a model's files decide, such as their regular expressions, and may end it by throwing. */
 export type Deadline = <Result>(work: () => Result) => Result;
 
+/** A step of the library's decoder, or a sequence of steps. */
+interface DecoderStep {
+  readonly config: { readonly type: string };
+  readonly decoders?: readonly (DecoderStep | null)[];
+  text_decoder?: TextDecoder;
+}
+
 /** What is used of the library's class. */
 interface Inner {
   readonly model: SubwordModel;
+  readonly decoder: DecoderStep | null;
   decode(tokens: readonly number[], options: { clean_up_tokenization_spaces: boolean }): string;
   id_to_token(token: number): string | undefined;
   token_to_id(text: string): number | undefined;
@@ -142,6 +150,15 @@ function mendedDecoder(_key: string, step: JsonObject | null): unknown {
   return { type: 'Replace', pattern: { String: step['replacement'] }, content: ' ' };
 }
 
+/**
+ * The library replaces a whole run of byte tokens by U+FFFD if one of them is out of place. A stream cannot take back the
+ * characters that it has sent, so only the faulty bytes are replaced.
+ */
+function keepWholeCharacters(step: DecoderStep | null): void {
+  if (step?.config.type === 'ByteFallback') step.text_decoder = new TextDecoder();
+  step?.decoders?.forEach(keepWholeCharacters);
+}
+
 function partsOf(
   definition: JsonObject,
   specialTokens: JsonObject,
@@ -154,6 +171,7 @@ function partsOf(
   // Building the tables has no deadline, because it runs none of the file's regular expressions. A vocabulary as large
   // as that of Llama 3 would miss the deadline on a busy machine.
   const inner = new LibraryTokenizer({ ...definition, ...steps }, specialTokens) as unknown as Inner;
+  keepWholeCharacters(inner.decoder);
   const idsOf = within(() => textEncodingOf(definition, inner.model));
   // The library drops what a vocabulary lacks, such as the mark for a space after an editor has re-encoded the file.
   const text = inner.decode(
