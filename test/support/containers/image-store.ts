@@ -129,7 +129,7 @@ function baseStore(): string {
       '--ignorefile',
       join(folder, 'unused'),
       withPython,
-      '.',
+      prefix,
       '/usr/local',
     );
     buildah('commit', '--quiet', '--rm', withPython, pythonImage);
