@@ -27,13 +27,17 @@ HEARTBEAT_S = 30
 PUSHED_MAX = 5000
 TTL_US_MAX = 10**15
 
+# Two codes of Flower 1.42's SuperLink, which is the one that is simulated. The `ErrorCode` of Flower 1.47 lacks them.
+MESSAGE_UNAVAILABLE = 3
+REPLY_MESSAGE_UNAVAILABLE = 4
+
 # How Flower's reasons begin. The module that has them takes longer to import than all the rest of Flower.
 _REASONS = {
-    ErrorCode.MESSAGE_UNAVAILABLE: "Error: Message Unavailable",
-    ErrorCode.REPLY_MESSAGE_UNAVAILABLE: "Error: Reply Message Unavailable",
+    MESSAGE_UNAVAILABLE: "Error: Message Unavailable",
+    REPLY_MESSAGE_UNAVAILABLE: "Error: Reply Message Unavailable",
     ErrorCode.NODE_UNAVAILABLE: "Error: Node Unavailable",
 }
-_UNAVAILABLE = {"error": {"code": ErrorCode.MESSAGE_UNAVAILABLE}, "fromLink": True}
+_UNAVAILABLE = {"error": {"code": MESSAGE_UNAVAILABLE}, "fromLink": True}
 
 
 def make_metadata(fields: dict, source: int, destination: int, reply_to: str = "") -> Metadata:
@@ -154,7 +158,7 @@ class VirtualGrid(Grid):
             if self._expiry_us(name) < now_us:
                 self.replies.pop(name, None)
             elif "ttlUs" in reply and reply["createdUs"] + reply["ttlUs"] < now_us:
-                self.replies[name] = {"error": {"code": ErrorCode.REPLY_MESSAGE_UNAVAILABLE}, "fromLink": True}
+                self.replies[name] = {"error": {"code": REPLY_MESSAGE_UNAVAILABLE}, "fromLink": True}
         return self._take(ids, now_us)
 
     def send_and_receive(self, messages: Iterable[Message], *, timeout: "float | None" = None) -> "list[Message]":
@@ -219,7 +223,7 @@ class VirtualGrid(Grid):
 
         error, created_us = reply.get("error"), reply.get("createdUs", now_us)
         is_from_link = reply.get("fromLink", False)
-        if is_from_link and error["code"] == ErrorCode.MESSAGE_UNAVAILABLE:
+        if is_from_link and error["code"] == MESSAGE_UNAVAILABLE:
             sent = {"type": "system", "group": "", "expiresUs": 0}
 
         ttl_us = reply.get("ttlUs", max(0, sent["expiresUs"] - created_us))
