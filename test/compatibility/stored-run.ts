@@ -54,7 +54,7 @@ export async function expectOpenRun(place: Place, run: string): Promise<void> {
   const { stdout, stderr } = await orreryHere(['replay', run, '--quiet', '--json'], place);
   const replayed = JSON.parse(stdout) as VerdictFile;
   if (replayed.verdict !== 'invalid') return expect(replayed, stderr).toMatchObject({ verdict, trace });
-  expect(stderr).toMatch(/made by another version of (?:Orrery|Node)/u);
+  expect(stderr).toMatch(/made by another version of Orrery|the programs of this run were on Node /u);
   expect(stderr).toContain(`npx orrery run ${run}/scenario.resolved.yaml`);
 }
 

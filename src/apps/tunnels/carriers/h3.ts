@@ -1,6 +1,7 @@
 /** The carrier `h3`: HTTP/3 over the optional library @matrixai/quic. It serves to check correctness, and is slow. */
 import { createHmac, randomBytes, randomFillSync, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
+import { realpathSync } from 'node:fs';
 import { findPackageJSON } from 'node:module';
 import { isIP } from 'node:net';
 import { rootCertificates } from 'node:tls';
@@ -20,7 +21,8 @@ const ignore = (): undefined => undefined;
 
 /** The URL of the library's own copy of @matrixai/logger, which `require` cannot resolve. */
 function findLogger(): string {
-  const manifest = findPackageJSON('@matrixai/logger', import.meta.resolve('@matrixai/quic'))!;
+  const library = realpathSync(findPackageJSON('@matrixai/quic', import.meta.url)!);
+  const manifest = findPackageJSON('@matrixai/logger', library)!;
   return new URL('dist/index.js', pathToFileURL(manifest)).href;
 }
 
