@@ -1,5 +1,5 @@
-import { median } from 'd3-array';
 /** The report of a soak: its verdict, the trends nearest to their tolerances, and charts of every network. */
+import { median } from 'd3-array';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { faultWords } from '../faults/naming.ts';

@@ -1,3 +1,9 @@
+/**
+ * Turns a resolved scenario into nodes that can start: it prepares the sections, and builds each node's configuration.
+ *
+ * A node is configured with the sections of its protocols and of its role, with the addresses and public keys of the
+ * roles that it knows, and with the number of nodes of each role. All functions here are pure.
+ */
 import { delayAdversary, type AdversaryWrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { SectionRefused, withoutModules } from '../authoring/protocols/define.ts';
@@ -13,12 +19,6 @@ import type { BlobStore, Sha256 } from '../kernel/storage/blobs.ts';
 import type { OwnModule } from '../kernel/user-code/modules.ts';
 import { makeLateTexts } from '../kernel/values/late-fields.ts';
 import type { SimWorldOptions } from '../simulator/world-options.ts';
-/**
- * Turns a resolved scenario into nodes that can start: it prepares the sections, and builds each node's configuration.
- *
- * A node is configured with the sections of its protocols and of its role, with the addresses and public keys of the
- * roles that it knows, and with the number of nodes of each role. All functions here are pure.
- */
 import { listFirstAttackRounds } from './faults/attack-plans.ts';
 import type { JobWatch } from './invitations/stewardship.ts';
 import { fitTimeouts, type CarrierNote } from './machines/carrier-timeouts.ts';

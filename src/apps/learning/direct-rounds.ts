@@ -6,7 +6,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { backdoor } from '../../actors/learning/adversaries/backdoor.ts';
-import { forgingAdversaries } from '../../actors/learning/adversaries/forging.ts';
+import { forgingAdversaries } from '../../actors/learning/adversaries/forged-trainings.ts';
 import { labelFlip } from '../../actors/learning/adversaries/label-flip.ts';
 import { staleReplay } from '../../actors/learning/adversaries/stale-replay.ts';
 import { learning } from '../../actors/learning/system.ts';

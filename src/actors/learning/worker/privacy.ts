@@ -1,9 +1,3 @@
-import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
-import { present } from '../../../kernel/assert.ts';
-import type { Value } from '../../../kernel/codec.ts';
-import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import type { VaultCall } from '../../../kernel/vault.ts';
 /**
  * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
  * answers the leader's requests for the secure sum.
@@ -12,6 +6,12 @@ import type { VaultCall } from '../../../kernel/vault.ts';
  * it with `step.vault` and a ticket. The answer is the next event, and the chart's guards tell answers apart by the
  * ticket.
  */
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
+import { present } from '../../../kernel/assert.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import type { VaultCall } from '../../../kernel/vault.ts';
 import { hasFunction } from '../../../ml/strategies/algorithm.ts';
 import { listUnreleased } from '../../../ml/tasks/task-blobs.ts';
 import { describePublicly } from '../../../ml/training/public-failures.ts';

@@ -1,9 +1,9 @@
-import { equalBytes, fromHex } from '../../../kernel/encoding/bytes.ts';
-import { compareText } from '../../../kernel/ids.ts';
 /**
  * `orrery chain council`: an order is written to a file, which members sign without a network, and which any account
  * then sends.
  */
+import { equalBytes, fromHex } from '../../../kernel/encoding/bytes.ts';
+import { compareText } from '../../../kernel/ids.ts';
 import { alignRows } from '../../../kernel/text/aligned-lines.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';

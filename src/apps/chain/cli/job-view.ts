@@ -1,11 +1,11 @@
-import { deadlineWords, roundAwaited, type JobSummary } from '../../../actors/chain/explorer/job-summary.ts';
-import type { ViewCell, ViewTable } from '../../../authoring/actors/system-view.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
-import { toBigInt } from '../../../kernel/numbers/integers.ts';
 /**
  * Summarises and formats jobs for all commands: the ledger's own training jobs, and those of modules such as the
  * market.
  */
+import { deadlineWords, roundAwaited, type JobSummary } from '../../../actors/chain/explorer/job-summary.ts';
+import type { ViewCell, ViewTable } from '../../../authoring/actors/system-view.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { toBigInt } from '../../../kernel/numbers/integers.ts';
 import { alignRows } from '../../../kernel/text/aligned-lines.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { jobKey, type JobEntry } from '../../../protocols/chain/ledger/entries.ts';

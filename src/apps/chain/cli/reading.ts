@@ -1,5 +1,5 @@
-import { type Unsigned } from '../../../kernel/numbers/integers.ts';
 /** The verbs that show a chain: `status`, `block`, `account`, `validators`, `parameters`, `proposal` and `model`. */
+import { type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { alignRows } from '../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { clockOf } from '../../../protocols/chain/ledger/clock.ts';

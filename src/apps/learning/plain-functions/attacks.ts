@@ -1,7 +1,7 @@
 /** The built-in attacks on updates as plain functions, with the signature of a user's own attack. */
 import * as Schema from 'effect/Schema';
+import type { Forgery } from '../../../actors/learning/adversaries/forger.ts';
 import { forgeryKinds } from '../../../actors/learning/adversaries/forgery-kinds.ts';
-import type { Forgery } from '../../../actors/learning/adversaries/forging.ts';
 import type { AttackWords } from '../../../authoring/actors/adversaries/attacked-round.ts';
 import { optionSchemas, type OptionName } from '../../../authoring/actors/adversaries/options.ts';
 import { Attack, needsRank } from '../../../ml/attacks/attack.ts';

@@ -1,3 +1,7 @@
+/**
+ * Loads a training with a live node's own data and code, and asks the node's owner for approval. It is the
+ * `ScenarioPort` and the `OwnerPort` of queue-ports.ts.
+ */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
@@ -14,13 +18,9 @@ import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { invitedTooLateReason } from '../../../protocols/learning/queue/rules.ts';
 import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
 import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
-import { yamlText } from '../../../scenario/text/yaml-text.ts';
-/**
- * Loads a training with a live node's own data and code, and asks the node's owner for approval. It is the
- * `ScenarioPort` and the `OwnerPort` of queue-ports.ts.
- */
 import { federatedRounds, findWayOfRole } from '../../../protocols/learning/training/site-options.ts';
 import type { Problem } from '../../../scenario/problems.ts';
+import { yamlText } from '../../../scenario/text/yaml-text.ts';
 import type { SiteNode } from '../node/complete-node.ts';
 import { describeMissingModule } from '../node/missing-module.ts';
 import { ReleaseLog } from '../node/release-log.ts';

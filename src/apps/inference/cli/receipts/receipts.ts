@@ -1,8 +1,8 @@
-import { parseNodeId } from '../../../../kernel/ids.ts';
 /**
  * `orrery receipts PLACE`: asks each layer server and client there. It ends as `stalled` if one is silent, and `fail`
  * if one declines.
  */
+import { parseNodeId } from '../../../../kernel/ids.ts';
 import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { groupDigits, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { ControlClient } from '../../../../live/client/control-client.ts';

@@ -1,5 +1,5 @@
-import { jobsTable, type JobSummary } from '../../../../actors/chain/explorer/job-summary.ts';
 /** What `orrery chain` shows of the market for training: the whole, or one of its members, sponsors or jobs. */
+import { jobsTable, type JobSummary } from '../../../../actors/chain/explorer/job-summary.ts';
 import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { jobKey } from '../../../../protocols/chain/ledger/entries.ts';

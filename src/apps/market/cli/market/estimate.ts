@@ -1,6 +1,6 @@
+/** `orrery market estimate`. */
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import type { Unsigned } from '../../../../kernel/numbers/integers.ts';
-/** `orrery market estimate`. */
 import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { counted, groupDigits, printable } from '../../../../kernel/text/plain-words.ts';
 import { byteClassesMax } from '../../../../ml/data/labels.ts';

@@ -1,8 +1,8 @@
+/** `orrery market jobs`: lists all jobs of a chain and the data products on offer, or shows one job or product. */
 import { compareJobs, isOpenJob, jobColumns, jobsTable } from '../../../../actors/chain/explorer/job-summary.ts';
 import { ownerStandingOf, type Overview } from '../../../../actors/market/explorer/overview.ts';
 import { namingOf, productsTable, shortId } from '../../../../actors/market/explorer/tables.ts';
 import type { ValueMap } from '../../../../kernel/codec.ts';
-/** `orrery market jobs`: lists all jobs of a chain and the data products on offer, or shows one job or product. */
 import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../../kernel/text/plain-words.ts';
 import { productKey, type Product } from '../../../../protocols/market/data-leases/entries.ts';

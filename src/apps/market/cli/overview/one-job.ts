@@ -1,5 +1,5 @@
-import type { ValueMap } from '../../../../kernel/codec.ts';
 /** The view of one job of the market: of work, of work that the ledger has deleted, or a lease of data. */
+import type { ValueMap } from '../../../../kernel/codec.ts';
 import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { dataLeaseKey, type DataLease } from '../../../../protocols/market/data-leases/entries.ts';
