@@ -3,8 +3,9 @@
  * Push for Distributed Deep Learning", ICML 2019. A peer keeps the paper's de-biased model z = x / w, and its mass w.
  *
  * In the paper, a lost message would destroy mass. Here a message states all the mass that its sender has ever pushed
- * on that link, so the next message makes up for a loss. A peer saves these running sums before it sends. It also goes
- * on without a sender that is late, bounds its learning rate, and merges by `training.aggregate`.
+ * on that link, so the next message makes up for a loss. A peer saves these running sums with its model before
+ * it sends, so a restart repeats that push and trains no round twice. It also goes on without a sender that is late,
+ * bounds its learning rate, and merges by `training.aggregate`.
  */
 import { always, Count, Duration, NodeId, protocol, role, Schema, violated, withDefault, type NodeOf } from 'orrery';
 import { deliver, fit, learning, merge, Vector, type MergePart } from 'orrery/ml';
@@ -49,7 +50,7 @@ function listReceivers(peers: readonly NodeId[], sender: NodeId): NodeId[] {
 const parts = {
   protocol: push,
   knows: ['pusher'] as const,
-  disk: { ledger: firstLedger },
+  disk: { pushed: null as { round: number; weights: Vector; ledger: typeof firstLedger } | null },
   state: {
     ledger: firstLedger,
     own: null as { round: number; weights: Vector } | null,
@@ -69,9 +70,9 @@ export const pusher = role('pusher', {
   ...parts,
   concludes: true,
   properties: [conservesMass],
-  start(node, { ledger, delivered }) {
-    node.set({ ledger });
-    deliver(node, delivered);
+  start(node, { pushed, delivered }) {
+    if (pushed === null) deliver(node, delivered);
+    else node.save({ pushed }); // The event `saved` then repeats the round from its message on.
   },
   on: {
     delivered({ round, weights }, node) {
@@ -86,11 +87,14 @@ export const pusher = role('pusher', {
       const share = Math.floor(ledger.mass / (receivers.length + 1));
       ledger.mass -= share * receivers.length;
       ledger.pushed += share;
-      node
-        .save({ ledger })
-        .thenObserve('booked', { ...ledger, links: receivers.length })
-        .thenSend(receivers, 'Push', { round, weights, pushed: ledger.pushed });
-      node.set({ own: { round, weights }, isWaiting: true });
+      node.save({ pushed: { round, weights, ledger } });
+    },
+    saved({ value }, node) {
+      const { round, weights, ledger } = value!;
+      const receivers = listReceivers(node.known.pusher, node.self);
+      node.observe('booked', { ...ledger, links: receivers.length });
+      node.send(receivers, 'Push', { round, weights, pushed: ledger.pushed });
+      node.set({ ledger, own: { round, weights }, isWaiting: true });
       node.after(node.options.wait, 'mix');
       mixIfAllHaveSent(node);
     },

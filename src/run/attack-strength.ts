@@ -18,7 +18,7 @@ const remedies: Readonly<Record<string, string>> = {
   'missed optimum': 'Write search: wide under wrap',
   late: 'Lower patience under wrap, or let rounds wait longer by roundTimeout',
   'partial knowledge': 'Raise patience under wrap',
-  'no rows': 'Remove rowsFactor under wrap, or give the message a field samples',
+  'no rows': 'Remove rowsFactor from the attack, or give the message a field samples',
   'never counted': 'Let rounds wait for the attackers, by roundTimeout or quorum',
 };
 

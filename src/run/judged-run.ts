@@ -335,7 +335,7 @@ export class JudgedRun {
     }
     this.#laws?.observe({ ...worldOrigin, kind: runEndedKind, data: { complete: end.complete } });
     const brokenLaws = this.#laws?.listWarnings() ?? [];
-    const outcome = withLawWarnings(this.#outcome.end(blobs), brokenLaws, this.#laws?.describeUnjudged());
+    const outcome = withLawWarnings(this.#outcome.end(blobs), brokenLaws);
     if (end.complete) {
       const awaitsNoNode = (end.unfinished ?? []).length === 0;
       const { measures: values, whyOmitted = {}, rounds: round } = outcome;
@@ -477,8 +477,8 @@ function describeUnapplied(rule: string): string {
   return `no job has applied the rule ${rule}. ${appliers}. Call one of them, or remove training.aggregate`;
 }
 
-function withLawWarnings(outcome: Outcome, brokenLaws: readonly LawWarning[], unjudged: string | undefined): Outcome {
-  const sentences = brokenLaws.map(({ because }) => because).concat(unjudged ?? []);
+function withLawWarnings(outcome: Outcome, brokenLaws: readonly LawWarning[]): Outcome {
+  const sentences = brokenLaws.map(({ because }) => because);
   if (sentences.length === 0) return outcome;
   const warnings = sentences.map((sentence) => `warning: ${sentence}.`);
   return { ...outcome, warnings: [...warnings, ...(outcome.warnings ?? [])] };

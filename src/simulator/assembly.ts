@@ -121,6 +121,7 @@ export function assembleWorld(options: SimWorldOptions, world: WorldListener): W
   const shared = { ...base, intake };
   const versionOf = (id: NodeId) => requireNode(nodes, id).hosted.role.versionFile;
   const compute = new SimCompute(environment.device, chance, options, versionOf, ways);
+  const taps = new Taps(specifications, timeline);
   const powerOff = (id: NodeId): void => lifecycle.powerOff(id);
   const radioReading: LifecycleParts['radioReading'] = (node) => radio?.readingAt(node);
   // The devices of a re-created run were real, and its recording has their readings.
@@ -133,6 +134,7 @@ export function assembleWorld(options: SimWorldOptions, world: WorldListener): W
   const lifecycleParts: LifecycleParts = {
     ...shared,
     compute,
+    taps,
     timers,
     serviceUs,
     devices,
@@ -170,7 +172,6 @@ export function assembleWorld(options: SimWorldOptions, world: WorldListener): W
   const { mtuBytes } = environment.network;
   const carriage = options.carriage?.({ ...shared, faults, supervisor, blobs, signer, mtuBytes });
   const networkWorld = new NetworkWorld({ ...shared, faults, supervisor, proxying, radio, devices, floods, carriage });
-  const taps = new Taps(specifications, timeline);
   const network: SimNetwork = new SimNetwork(networkWorld, environment.network, chance, specifications.length, taps);
   const recordedEvents: WorldParts['recordedEvents'] = playback && new RecordedEvents({ ...shared, playback, network });
   const cryptography = { primitives, blobs: blobsForActs(blobs) };

@@ -21,8 +21,8 @@ import type { FlowerMessage, Instruction } from '../../protocols/flower/messages
 import { flowerOptionsOf } from '../../protocols/flower/options.ts';
 import type { ClientInput, ClientResult } from '../../protocols/flower/tasks.ts';
 import { attackByFile } from '../learning/adversaries/attack-file.ts';
+import { declareOptions, makeRankField, readAttackName, type Forgery } from '../learning/adversaries/forger.ts';
 import { forgeryKinds } from '../learning/adversaries/forgery-kinds.ts';
-import { declareOptions, makeRankField, readAttackName, type Forgery } from '../learning/adversaries/forging.ts';
 
 const alone = { roles: ['supernode'], tap: 'own', overhears: [], copies: 1 } as const;
 const patienceTimer = `${ownPrefix}patience`;

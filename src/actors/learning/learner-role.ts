@@ -11,7 +11,7 @@ import { guardsRows } from '../../protocols/learning/learner/site.ts';
 import { learnerActs } from '../../protocols/learning/private-training/learner-acts.ts';
 import { lostStepsNotice, workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
 import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
-import { attackLearnerByFile, makeLearnerAttacks } from './adversaries/local-learners.ts';
+import { makeLearnerAttacks, makeLearnerFileAttack } from './adversaries/local-learners.ts';
 import { sumTask } from './sum-task.ts';
 import { workerTasks } from './tasks.ts';
 
@@ -41,7 +41,7 @@ export function learnerRole(
     operations: revocationOperations,
     hasOwnToken: true,
     adaptedAdversaries: makeLearnerAttacks(sectionKey),
-    makeFileAdversary: attackLearnerByFile,
+    makeFileAdversary: makeLearnerFileAttack(sectionKey),
     needsVault: (config) => guardsRows((config[sectionKey] ?? {}) as ValueMap),
     whyUnwilling: (config, vault) => whySiteDeclines(config, vault, sectionKey),
     notesIfUnwilling: (config, vault) => notesOnDeclining(config, vault, sectionKey),

@@ -6,7 +6,7 @@ import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { backdoor } from './adversaries/backdoor.ts';
 import { curious } from './adversaries/curious.ts';
 import { equivocation } from './adversaries/equivocation.ts';
-import { forgingAdversaries } from './adversaries/forging.ts';
+import { forgingAdversaries } from './adversaries/forged-trainings.ts';
 import { labelFlip } from './adversaries/label-flip.ts';
 import { silence } from './adversaries/silence.ts';
 import { splitView } from './adversaries/split-view.ts';

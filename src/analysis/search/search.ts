@@ -23,6 +23,7 @@ import { loadCarriage, ownerFor, type Execution } from '../../run/execute.ts';
 import { TrialRunner, type TrialOptions } from '../../run/trial.ts';
 import { countLadderSeeds } from '../../scenario/faults/attack-ladder.ts';
 import { programsAmong } from '../../scenario/programs/program-roles.ts';
+import { findLaws } from '../../scenario/properties/laws.ts';
 import { loadJudges } from '../../scenario/properties/ready-properties.ts';
 import { vocabularyOf } from '../../scenario/registry.ts';
 import { resolverOfSeeds, resolveScenario } from '../../scenario/resolve.ts';
@@ -30,6 +31,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { programOf } from '../../scenario/subprocesses/programs.ts';
 import { nodeAt } from '../../scenario/text/source.ts';
 import { listKnownFailures, sortFindings, type ListedFailure } from '../results/known-failures.ts';
+import { aimFaults, surveySteps } from './aimed-faults.ts';
 import { Archive } from './archive.ts';
 import { assumedChaos } from './assumed-chaos.ts';
 import { boundsOf, scenarioOf, SearchRefused, type Bounds } from './bounds.ts';
@@ -80,6 +82,8 @@ export class GuidedSearch {
   readonly #pointsToReplay: Point[] = [];
   /** With `as: any`: the scenarios that try the attacks of the ladder in turn. They run before all other runs. */
   readonly #ladderScenarios: ResolvedScenario[] = [];
+  /** For a protocol with laws: the scenarios with one aimed fault each. They take two of three runs while they last. */
+  readonly #aimedScenarios: ResolvedScenario[] = [];
   /** The shape of each find so far, by its cause (`causeOf`). A further failure with a known cause is only counted. */
   readonly #shapes = new Map<string, string>();
   readonly #finds: Find[] = [];
@@ -87,7 +91,7 @@ export class GuidedSearch {
   readonly #accepted: ListedFailure[] = [];
   readonly #scheduler = new StrategyScheduler();
   /** The strategy of the current run, and the totals of events and situations when that run began. */
-  #runStart: { strategy: Strategy; events: number; situations: number } = {
+  #runStart: { strategy: Strategy | 'aimed'; events: number; situations: number } = {
     strategy: 'seeds',
     events: 0,
     situations: 0,
@@ -120,6 +124,7 @@ export class GuidedSearch {
     );
     search.#accepted.push(...listKnownFailures({ root, scenario, registry }));
     search.#ladderScenarios.push(...resolveLadderScenarios({ root, registry }, options));
+    if (findLaws(scenario, registry) !== undefined) await search.#aim(options);
     return search;
   }
 
@@ -157,6 +162,16 @@ export class GuidedSearch {
     for (const corpus of corpora) this.#resume(corpus);
     this.#scheduler.beginWith(this.#archive.seen.size);
     this.#counts.beginWith(this.#archive.seen.size);
+  }
+
+  async #aim({ seed, lane, lanes = 1 }: SearchOptions): Promise<void> {
+    const base = this.#bounds.baseOf(this.#rootSeeds[0]!);
+    const survey = await surveySteps(base, this.#trials, this.#options);
+    // All lanes list the same faults, and divide them.
+    const faults = aimFaults(survey, this.#bounds, new Random(seed, 0, this.#head.runs + 1), this.#lastNumber + 1);
+    for (const fault of faults.filter((_, index) => index % lanes === lane % lanes)) {
+      this.#aimedScenarios.push({ ...base, faults: [...base.faults, fault] });
+    }
   }
 
   #resume(corpus: Corpus): void {
@@ -229,9 +244,11 @@ export class GuidedSearch {
   }
 
   *#nextRun(): Coroutine {
-    const strategy = this.#ladderScenarios.length > 0 ? 'seeds' : this.#scheduler.choose();
+    const isAimed = this.#aimedScenarios.length > 0 && this.#counts.runs % 3 !== 0;
+    const strategy = this.#ladderScenarios.length > 0 ? 'seeds' : isAimed ? 'aimed' : this.#scheduler.choose();
     this.#runStart = { strategy, events: this.#events, situations: this.#archive.seen.size };
     if (strategy === 'seeds') yield this.#runSeed();
+    else if (strategy === 'aimed') yield this.#runAimed(this.#aimedScenarios.shift()!);
     else if (strategy === 'dense seeds') yield* this.#runDenseSeed();
     else if (strategy === 'sweeps') yield* this.#runSweep();
     else yield* this.#runBranch();
@@ -398,6 +415,12 @@ export class GuidedSearch {
     const scenario = asWritten ?? this.#bounds.drawnOf(seed);
     const { execution } = await this.#runWhole(scenario, asWritten !== undefined || !this.#areBoundsAssumed);
     this.#seedEventsMax = Math.max(this.#seedEventsMax, execution.events);
+    this.#counts.addFaults(scenario.faults, (id) => (execution.summary.faultHits[id] ?? 0) > 0);
+  }
+
+  async #runAimed(scenario: ResolvedScenario): Promise<void> {
+    await outsideOfSlice();
+    const { execution } = await this.#runWhole(scenario, false);
     this.#counts.addFaults(scenario.faults, (id) => (execution.summary.faultHits[id] ?? 0) > 0);
   }
 

@@ -44,6 +44,8 @@ export class StrategyScheduler {
     recentWork: 0,
     recentSituations: 0,
   }));
+  /** The runs of aimed-faults.ts. The search makes them outside of this schedule. */
+  readonly #aimed: StrategyTally = { runs: 0, events: 0, situations: 0 };
   #work = 0;
   #situations = 0;
 
@@ -58,7 +60,12 @@ export class StrategyScheduler {
   }
 
   /** Books a run that has ended, with the number of situations that were new. */
-  addRun(strategy: Strategy, events: number, situations: number): void {
+  addRun(strategy: Strategy | 'aimed', events: number, situations: number): void {
+    if (strategy === 'aimed') {
+      this.#aimed.runs += 1;
+      this.#aimed.events += events;
+      return;
+    }
     const account = this.#accounts[strategies.indexOf(strategy)]!;
     account.tally.runs += 1;
     account.tally.events += events;
@@ -96,6 +103,7 @@ export class StrategyScheduler {
   }
 
   tally(): Record<string, StrategyTally> {
-    return Object.fromEntries(this.#accounts.map(({ strategy, tally }) => [strategy, { ...tally }]));
+    const scheduled = Object.fromEntries(this.#accounts.map(({ strategy, tally }) => [strategy, { ...tally }]));
+    return this.#aimed.runs === 0 ? scheduled : { ...scheduled, aimed: { ...this.#aimed } };
   }
 }

@@ -46,8 +46,6 @@ export interface LawWatch {
   observe(observation: Observation): void;
   /** Call it once, after the last observation. */
   listWarnings(): LawWarning[];
-  /** Which laws of the scenario the run could not judge, and why. Undefined if it has judged them all. */
-  describeUnjudged(): string | undefined;
 }
 
 /** What runs without faults have shown. */

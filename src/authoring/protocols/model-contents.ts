@@ -37,6 +37,6 @@ export interface CounterpartWatch {
 /** Follows a failing run, for the models that its broken laws are about. */
 export interface ContentsWatch {
   observe(observation: Observation): void;
-  /** Takes the message of a broken law. Undefined if the run has made no model. */
-  findModel(message: string): { readonly contents: ModelContents; readonly counterpart: CounterpartWatch } | undefined;
+  /** Takes the name of a broken law. Undefined if the run has made no model. */
+  findModel(law: string): { readonly contents: ModelContents; readonly counterpart: CounterpartWatch } | undefined;
 }

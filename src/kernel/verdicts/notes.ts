@@ -5,7 +5,8 @@
  * `notePrefix`. An actor must do nothing else with them, because a replay of the trace gives it results without notes.
  */
 import type { ValueMap } from '../codec.ts';
-import type { InputEvent } from '../contract.ts';
+import type { InputEvent, Message } from '../contract.ts';
+import { forEachBlobRef } from '../storage/blobs.ts';
 
 export const notePrefix: string = 'orrery-note-';
 export const notesKey = 'orreryNotes';
@@ -29,3 +30,21 @@ export const judgeNotePrefix: string = `${notePrefix}judge-`;
 
 /** The note with which the simulator says that a node has armed a timer of a second or more. Its data has `delayUs`. */
 export const longTimerKind: string = `${judgeNotePrefix}long-timer`;
+
+/** The note with which the simulator says that a node has sent blobs. Its data is a `SentNote`. */
+export const sentKind: string = `${judgeNotePrefix}sent`;
+
+/** The kind of a message, its fields that are whole numbers, and the SHA-256 of each blob with its field. */
+export type SentNote = {
+  readonly kind: string;
+  readonly counts: Readonly<Record<string, number>>;
+  readonly blobs: readonly (readonly [field: string, sha256: string])[];
+};
+
+export function describeSent(message: Message): SentNote {
+  const fields = Object.entries(message);
+  const blobs: [string, string][] = [];
+  for (const [field, value] of fields) forEachBlobRef(value, ({ blob }) => blobs.push([field, blob]));
+  const counts = fields.filter((entry): entry is [string, number] => Number.isSafeInteger(entry[1]));
+  return { kind: message.kind, counts: Object.fromEntries(counts), blobs };
+}

@@ -67,8 +67,7 @@ export interface AttackInputs extends Omit<OwnAttackContext, 'honest' | 'tryRule
   readonly rehearse: Rehearsal | undefined;
 }
 
-const whenNothingIsOverheard =
-  'it overhears none under secureAggregation, with patience: 0s, or in the sections asynchronous, swarm and gossip-averaging';
+const whenNothingIsOverheard = 'it overhears none under secureAggregation, or with patience: 0s';
 
 /**
  * Calls an attack, which errors name by `title`. Throws `UserMistake` unless the attack returns an update, and

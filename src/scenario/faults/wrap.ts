@@ -234,26 +234,29 @@ class EntryResolver {
     }
 
     const rungs = listRungs(isAny ? anyAttack : as, vocabulary);
-    const refusals = new Map<string, string>();
-    for (const { as: name, options = {} } of rungs) {
-      const refusal = canWrap(vocabulary, this.#role, name)
-        ? this.#findRefusal(this.#makeWrap(this.#find(name), options, nodes, 1))
+    const refusals = new Map<Rung, string>();
+    for (const rung of rungs) {
+      const refusal = canWrap(vocabulary, this.#role, rung.as)
+        ? this.#findRefusal(this.#makeWrap(this.#find(rung.as), rung.options ?? {}, nodes, 1), isAny)
         : `it does not wrap nodes of role ${this.#role}`;
-      if (refusal !== undefined) refusals.set(name, refusal);
+      if (refusal !== undefined) refusals.set(rung, refusal);
     }
-    if (!isAny) for (const [name, refusal] of refusals) this.#report(['as'], `${name} cannot be used: ${refusal}`);
-    else if (refusals.size > 0) {
-      const [first, reason] = [...refusals][0]!;
+    const nameRung = ({ as: name, options }: Rung): string =>
+      options?.rowsFactor === undefined ? name : `${name} with rowsFactor`;
+    const reasons = new Map(Array.from(refusals, ([rung, refusal]) => [nameRung(rung), refusal]));
+    if (!isAny) for (const [name, refusal] of reasons) this.#report(['as'], `${name} cannot be used: ${refusal}`);
+    else if (reasons.size > 0) {
+      const [first, reason] = [...reasons][0]!;
       notes.push(
-        `${this.#id}: any leaves out ${[...refusals.keys()].join(', ')}. For ${first}, the reason is: ${reason}.`,
+        `${this.#id}: any leaves out ${[...reasons.keys()].join(', ')}. For ${first}, the reason is: ${reason}.`,
       );
     }
     // Without data, an attacker cannot be honest before a late attack.
     const mayBeLate = this.#words.holdsData !== false;
-    if (isAny && rungs.every((rung) => refusals.has(rung.as))) {
+    if (isAny && rungs.every((rung) => refusals.has(rung))) {
       this.#report(['as'], `no attack of any can be used: ${[...refusals.values()][0]}`);
     }
-    return rungs.filter((rung) => !refusals.has(rung.as) && (mayBeLate || rung.isLate !== true));
+    return rungs.filter((rung) => !refusals.has(rung) && (mayBeLate || rung.isLate !== true));
   }
 
   #find(name: string): AdversaryDefinition {
@@ -281,7 +284,7 @@ class EntryResolver {
     return { id: this.#id, role: this.#role, as: name, nodes, options, ...further };
   }
 
-  #findRefusal({ as, options, nodes, holdsData }: Wrap): string | undefined {
+  #findRefusal({ as, options, nodes, holdsData }: Wrap, isAny = false): string | undefined {
     if (holdsData === false && this.#find(as).needsNoData !== true) {
       return `${as} needs data of its own: remove holdsData, or take an attack that forges from honest updates, such as ipm`;
     }
@@ -289,7 +292,7 @@ class EntryResolver {
       Array.from(this.#context.nodes, ([role, ids]) => [role, ids.flatMap((id) => parseNodeId(id)?.index ?? [])]),
     );
     const wrapped = { options, liars: nodes.length, nodes: indices[this.#role]?.length ?? 0, liarIds: nodes, indices };
-    return this.#find(as).refuses?.(this.#context.sections, wrapped);
+    return this.#find(as).refuses?.(this.#context.sections, { ...wrapped, isAny });
   }
 
   /** The round under `from`, which all of these adversaries must be able to wait for. */

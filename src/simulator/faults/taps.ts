@@ -8,8 +8,8 @@
 import type { TrafficSighting, Tap, AdversaryWrapping } from '../../authoring/actors/adversaries/define.ts';
 import type { Frame } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';
-import type { ValueMap } from '../../kernel/codec.ts';
-import type { Message } from '../../kernel/contract.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { ComputeCommand, Message } from '../../kernel/contract.ts';
 import { childKey, seedKey, type DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -68,6 +68,16 @@ export class Taps {
   /** Tells every adversary whose tap covers this frame. */
   overhear(frame: Frame): void {
     if (this.#listeners.length > 0) this.#tell(frame);
+  }
+
+  /** Tells every adversary that overhears this task about its result at another node. */
+  overhearResult(from: NodeId, { task, input }: ComputeCommand, result: Value, drawKey: DrawKey): void {
+    for (const { node, kinds, senders } of this.#listeners) {
+      if (!kinds.has(task) || from === node || senders?.has(from) === false) continue;
+      const message = { ...(result as ValueMap), kind: task, round: (input as ValueMap)['round'] ?? 0 };
+      const event = { type: 'overheard', from, to: from, message };
+      this.#timeline.push(this.#timeline.now, childKey(drawKey, `tap ${node}`), { kind: 'overheard', node, event });
+    }
   }
 
   /** Tells the colluders of `from` about a frame that it has announced (`announce` of authoring/actors/adversaries/define.ts). */

@@ -107,10 +107,10 @@ export class SimCompute {
   }
 
   /** Takes the job that is due out; undefined when its node has died since. */
-  finish(node: NodeId, incarnation: number, task: string, key: string): TaskJob | undefined {
+  finish(node: NodeId, incarnation: number, task: string, key: string): Pick<UnderWay, 'command' | 'job'> | undefined {
     const tasks = this.#tasksOf(node);
     const place = placeOf(tasks, incarnation, task, key);
-    return place < 0 ? undefined : tasks.splice(place, 1)[0]!.job;
+    return place < 0 ? undefined : tasks.splice(place, 1)[0];
   }
 
   #tasksOf(node: NodeId): UnderWay[] {

@@ -22,6 +22,7 @@ import { vaultRecord } from '../../kernel/vault.ts';
 import type { Chance } from '../chance.ts';
 import { tellDevice, type Devices, type DevicesParts } from '../devices/devices.ts';
 import { dnsStateOf, faultDns } from '../faults/fault-world.ts';
+import type { Taps } from '../faults/taps.ts';
 import type { SimNetwork } from '../network/network.ts';
 import type { Playback } from '../playback/playback.ts';
 import type { RecordedEvents } from '../playback/recorded-events.ts';
@@ -43,6 +44,7 @@ export interface LifecycleParts {
   /** Is called when an incarnation has ended. */
   readonly onStopped: SimNetwork['nodeStopped'];
   readonly compute: SimCompute;
+  readonly taps: Taps;
   readonly devices: Devices | undefined;
   readonly ways?: MachineRoutes | undefined;
   readonly radioReading: Required<DevicesParts>['radioReading'];
@@ -335,7 +337,7 @@ export class Lifecycle {
 
   /** Answers a task whose virtual duration is over. Its result exists, because the event loop has waited for it. */
   completeTask(event: Extract<SimEvent, { kind: 'computed' }>, drawKey: DrawKey): void {
-    const { compute, nodes, intake, devices, timeline } = this.#parts;
+    const { compute, nodes, intake, devices, timeline, taps } = this.#parts;
     const { node: id, incarnation, task, key } = event;
     const node = nodes.get(id)!;
     const later =
@@ -345,13 +347,16 @@ export class Lifecycle {
       return;
     }
 
-    const job = compute.finish(id, incarnation, task, key);
-    if (job === undefined) return; // its node has died since
-    const answer = job.answer()!;
+    const finished = compute.finish(id, incarnation, task, key);
+    if (finished === undefined) return; // its node has died since
+    const answer = finished.job.answer()!;
     if ('refused' in answer) intake.inform(node, { type: 'computeFailed', task, key, reason: answer.refused }, drawKey);
     else if (this.#drawTaskFailure(node, drawKey)) {
       intake.inform(node, { type: 'computeFailed', task, key, reason: deviceFailed }, drawKey);
-    } else intake.inform(node, { type: 'computed', task, key, result: answer.result }, drawKey);
+    } else {
+      taps.overhearResult(id, finished.command, answer.result, drawKey);
+      intake.inform(node, { type: 'computed', task, key, result: answer.result }, drawKey);
+    }
   }
 
   /**

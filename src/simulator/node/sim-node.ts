@@ -31,7 +31,7 @@ import { firingOf } from '../../kernel/node/timer-names.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { lookUpKind, type DnsFault } from '../../kernel/user-code/program-chart.ts';
 import type { SealedMessage } from '../../kernel/vault.ts';
-import { judgeNotePrefix, longTimerKind } from '../../kernel/verdicts/notes.ts';
+import { judgeNotePrefix, longTimerKind, describeSent, sentKind } from '../../kernel/verdicts/notes.ts';
 import type { Chance } from '../chance.ts';
 import type { PendingInput, SavedEvent } from '../timeline.ts';
 import { isChartIn, StateFeed } from '../watching/chart-states.ts';
@@ -417,6 +417,10 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     recorder.command(this, command, generation, frame);
     if (command.type === 'arm' && command.delayUs >= microsPerSecond && recorder.watches(longTimerKind)) {
       recorder.observeBy(this, longTimerKind, { delayUs: command.delayUs }, this.hosted.honest, undefined);
+    }
+    if (command.type === 'send' && 'message' in command && recorder.watches(sentKind)) {
+      const note = describeSent(command.message);
+      if (note.blobs.length > 0) recorder.observeBy(this, sentKind, note, this.hosted.honest, undefined);
     }
   }
 

@@ -30,10 +30,10 @@ describe('a worker with error feedback', () => {
       .hear(server, { kind: 'JoinAccepted', attempt: 1, shard: null, samples: 200, kept: false })
       .tell({ type: 'saved', key: 'shard', ticket: '' });
   type Actor = ReturnType<typeof resting>;
-  const open = (actor: Actor, round: number) =>
-    actor.hear(server, { kind: 'RoundOpened', round, weights: blobNamed('f'), witness: null });
-  const compressing = (actor: Actor, round: number) =>
-    open(actor, round).tell({
+  const open = (actor: Actor, round: number, counted = round - 1) =>
+    actor.hear(server, { kind: 'RoundOpened', round, counted, weights: blobNamed('f'), witness: null });
+  const compressing = (actor: Actor, round: number, counted = round - 1) =>
+    open(actor, round, counted).tell({
       type: 'computed',
       task: 'learning/train',
       key: `round-${round}`,
@@ -48,40 +48,35 @@ describe('a worker with error feedback', () => {
     });
   const sent = (actor: Actor, round: number) =>
     saving(actor, round).tell({ type: 'saved', key: 'trained', ticket: `round-${round}` });
-  const receipt = (actor: Actor, round: number, more = {}) =>
-    actor.hear(server, { kind: 'UpdateReceived', round, ...more });
+  const receipt = (actor: Actor, round: number) => actor.hear(server, { kind: 'UpdateReceived', round });
   const afterOne = () => receipt(sent(resting(), 1), 1);
-  const expectResidual = (actor: Actor, name: string | null): void =>
-    expect(compressing(actor, 3).commands).toMatchObject([
-      { task, input: { update: blobNamed('a'), residual: name && blobNamed(name) } },
+  const expectResidual = (actor: Actor, counted: number): void =>
+    expect(compressing(actor, 3, counted).commands).toMatchObject([
+      { task, input: { update: blobNamed('a'), residual: counted === 0 ? null : blobNamed(`${counted}`) } },
     ]);
 
   it('sends the compressed update once its residual is on disk, and builds on that residual', () => {
     expect(saving(afterOne(), 2).sent).toEqual([]);
     const actor = sent(afterOne(), 2);
     expect(actor.sent).toMatchObject([{ message: { kind: 'UpdateSubmitted', update: blobNamed('c') } }]);
-    expectResidual(receipt(actor, 2), '2');
+    expectResidual(receipt(actor, 2), 2);
   });
 
-  it('returns to the residual before where its update was late, unanswered or never sent', () => {
-    expectResidual(receipt(sent(afterOne(), 2), 2, { late: true }), '1');
-    expectResidual(sent(afterOne(), 2), '1');
-    expectResidual(saving(afterOne(), 2), '1');
-    expectResidual(sent(resting(), 2), null);
-  });
-
-  it('keeps its residual where only a repetition was late', () => {
-    expectResidual(receipt(open(receipt(sent(afterOne(), 2), 2), 2), 2, { late: true }), '2');
+  it('returns to the residual before where the round has not counted its update, even after a receipt', () => {
+    expectResidual(receipt(sent(afterOne(), 2), 2), 1);
+    expectResidual(sent(afterOne(), 2), 1);
+    expectResidual(saving(afterOne(), 2), 1);
+    expectResidual(saving(resting(), 1), 0);
   });
 
   it('has both residuals after a restart, and sends the same update', () => {
     const records = {
       trained: (saving(afterOne(), 2).commands.find(({ type }) => type === 'save') as SaveCommand).value,
     };
-    expectResidual(resting(records), '2');
+    expectResidual(resting(records), 2);
     const actor = open(resting(records), 2);
     expect([actor.asked, actor.sent]).toMatchObject([[], [{ message: { round: 2, update: blobNamed('c') } }]]);
-    expectResidual(receipt(actor, 2, { late: true }), '1');
+    expectResidual(receipt(actor, 2), 1);
   });
 
   it('compresses again after its device failed, and gives up an update that cannot be compressed', () => {

@@ -28,7 +28,7 @@ describe.for([
     name: 'push-sum',
     bug: 'a peer forgets its ledger at a restart',
     fault: restart('pusher'),
-    change: ['node.set({ ledger });', ''],
+    change: ['else node.save({ pushed });', 'else node.save({ pushed: { ...pushed, ledger: firstLedger } });'],
   },
   {
     name: 'push-sum',

@@ -9,7 +9,8 @@ import { UserMistake } from '../../../kernel/user-code/user-calls.ts';
 import { createAbort, RunAborted } from '../../../kernel/verdicts/aborts.ts';
 import { findOwnAttack } from '../../../ml/attacks/own-attack.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
-import { makeForgingAdversary, type Forgery } from './forging.ts';
+import { makeWorkerForger } from './forged-trainings.ts';
+import type { Forgery } from './forger.ts';
 
 function describeMissingExport({ path, module }: AttackFile): string | undefined {
   try {
@@ -68,6 +69,6 @@ export function attackByFile(
 
 /** Runs a user's attack on workers of federated rounds. It overhears honest updates unless secure sums mask them. */
 export const attackWorkerByFile: FileAdversaryMaker = attackByFile(
-  makeForgingAdversary,
+  makeWorkerForger,
   ({ training = {} }) => !sumsSecurely(training),
 );

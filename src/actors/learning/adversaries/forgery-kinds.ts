@@ -4,7 +4,7 @@ import type { AdversaryDefinition, Wrapped } from '../../../authoring/actors/adv
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { ForgeryPlan } from '../../../ml/attacks/worst-case/plan.ts';
 import type { RawCompressionOptions } from '../../../protocols/learning/compression-options.ts';
-import type { Forgery } from './forging.ts';
+import type { Forgery } from './forger.ts';
 
 const krumFamily: ReadonlySet<string> = new Set(['krum', 'multi-krum', 'bulyan']);
 

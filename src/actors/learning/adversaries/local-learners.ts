@@ -2,7 +2,8 @@
  * The attacks of federated rounds, for the roles that train in local steps: FedBuff's workers, and the peers of a swarm
  * or of gossip. An attack replaces the result of each local training.
  *
- * These roles have no round in which all honest updates are sent to one receiver, so an attacker has only its own update.
+ * A swarm sends its updates in parts, and gossip sends models. So an omniscient attack overhears the results of the honest
+ * nodes' trainings, and not their messages.
  */
 import type {
   AdversaryDefinition,
@@ -10,11 +11,30 @@ import type {
   FileAdversaryMaker,
   Wrapped,
 } from '../../../authoring/actors/adversaries/define.ts';
+import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { attackByFile } from './attack-file.ts';
 import { backdoor } from './backdoor.ts';
+import { makeTrainingForger, type TrainingWay } from './forged-trainings.ts';
+import type { Forgery } from './forger.ts';
 import { forgeryKinds } from './forgery-kinds.ts';
-import { makeForgingAdversary, type Forgery } from './forging.ts';
 import { labelFlip } from './label-flip.ts';
+import { trainTaskName } from './own-training.ts';
+
+/** FedBuff, gossip and a swarm each prepare their rule under one of these keys. */
+type PreparedRule = { aggregate?: AggregationRule; rule?: AggregationRule; allReduce?: { rule: AggregationRule } };
+
+function describeWay(sectionKey: string): TrainingWay {
+  return {
+    overhears: [trainTaskName, trainPrivatelyTask.name],
+    hasRounds: sectionKey !== 'asynchronous',
+    skipsAbsent: true,
+    findRule(config) {
+      const { aggregate, rule, allReduce } = config[sectionKey] as PreparedRule;
+      return allReduce?.rule ?? rule ?? aggregate!;
+    },
+  };
+}
 
 function whyRowsDoNotCount(sections: AttackFile['sections'], wrapped?: Wrapped): string | undefined {
   const isAtSites = Object.values(sections).some((section) => section['dataset'] === 'sites');
@@ -22,25 +42,19 @@ function whyRowsDoNotCount(sections: AttackFile['sections'], wrapped?: Wrapped):
   return 'this way of training weighs updates by their rows only with dataset: sites, so rowsFactor would have no effect: remove it';
 }
 
-/** Runs a user's attack on the result of each local training. */
-export const attackLearnerByFile: FileAdversaryMaker = attackByFile(
-  (forgery) =>
-    makeForgingAdversary({
-      ...forgery,
-      refuses: (sections, wrapped) => whyRowsDoNotCount(sections, wrapped) ?? forgery.refuses?.(sections, wrapped),
-    }),
-  () => false,
-);
-
-function refuseForOverhearing(forgery: Forgery): Forgery {
-  const reason = `${forgery.name} forges from the honest updates of a round, which this way of training does not have`;
-  return { ...forgery, refuses: () => `${reason}: use an attack that needs only its own update, such as sign-flip` };
+/** Runs a user's attack on a role whose options are in the section `sectionKey`. */
+export function makeLearnerFileAttack(sectionKey: string): FileAdversaryMaker {
+  const makeAdversary = (forgery: Forgery): AdversaryDefinition => ({
+    ...makeTrainingForger(forgery, describeWay(sectionKey)),
+    refuses: (sections, wrapped) => whyRowsDoNotCount(sections, wrapped) ?? forgery.refuses?.(sections, wrapped),
+  });
+  return attackByFile(makeAdversary, () => true);
 }
 
 /** The attacks on a role whose options are in the section `sectionKey`. */
 export function makeLearnerAttacks(sectionKey: string): AdversaryDefinition[] {
-  const forgeries = forgeryKinds.map((forgery) => (forgery.readsHonest ? refuseForOverhearing(forgery) : forgery));
-  return [...forgeries.map(makeForgingAdversary), labelFlip, backdoor].map((adversary) => ({
+  const forgers = forgeryKinds.map((forgery) => makeTrainingForger(forgery, describeWay(sectionKey)));
+  return [...forgers, labelFlip, backdoor].map((adversary) => ({
     ...adversary,
     roles: null,
     // The attacks of federated rounds look for the model and the compression in the section `training`.

@@ -10,7 +10,9 @@ import { multiplyRows } from '../../../ml/attacks/claimed-rows.ts';
 import type { MessageParts } from '../../../ml/own-jobs/forge-parts.ts';
 import { replaceStored, tensorKindKey, type Path, type Stored } from '../../../ml/own-jobs/job-values.ts';
 import { isPackedRef } from '../../../ml/own-jobs/packed.ts';
+import type { DeclaredFields } from '../../../protocols/learning/own-roles/laws/catalogue.ts';
 import { Vector } from '../../../protocols/learning/own-roles/vector.ts';
+import { findCountFields, type CountFields } from './count-fields.ts';
 
 /** Which fields of a kind of message hold the numbers that an attack forges. */
 export type AttackedFields = {
@@ -21,7 +23,7 @@ export type AttackedFields = {
 };
 
 /** A kind of message that has an update, or a whole model. */
-export type AttackedMessage = AttackedFields & { readonly kind: string; readonly isModel: boolean };
+export type AttackedMessage = AttackedFields & CountFields & { readonly kind: string; readonly isModel: boolean };
 
 /** What an attack replaces in one message: its vector if the kind has `isOneVector`, and otherwise its parts. */
 export type Sent = Vector | MessageParts;
@@ -34,6 +36,7 @@ export function findAttacked(
   { name, fields: { messages } }: Protocol,
   kind: string,
   isModel: boolean,
+  declared: DeclaredFields,
 ): AttackedMessage {
   if (!Object.hasOwn(messages, kind)) {
     throw unknownName(`the protocol "${name}" has no message`, kind, Object.keys(messages));
@@ -49,7 +52,7 @@ export function findAttacked(
   }
 
   const isOneVector = !hasTensors && vectorFields.length === 1 && schemas[vectorFields[0]!] === Vector;
-  return { kind, isModel, vectorFields, isOneVector };
+  return { kind, isModel, vectorFields, isOneVector, ...findCountFields(schemas, declared) };
 }
 
 /** The attacked kind of message that a command sends; undefined for any other command. */
@@ -92,11 +95,14 @@ export function replaceSent(message: Message, { vectorFields, isOneVector }: Att
   return replaceStored(message, (stored, path) => (sent as MessageParts)[namePart(path)] ?? stored) as Message;
 }
 
-/** The names under which a message states the rows of its sender, such as `samples`, `rows` or `numExamples`. */
-const rowsField = /^(?:n|num_?)?(?:samples|rows|examples)$/iu;
+/** The round that a message states, or 0. */
+export function readRound(message: Message, { roundField }: CountFields): number {
+  const round = roundField === null ? 0 : message[roundField];
+  return Number.isSafeInteger(round) ? Math.max(0, Number(round)) : 0;
+}
 
-/** The message with a multiple of the rows that it states; undefined if it has no such field. */
-export function claimRows(message: Message, factor: number): Message | undefined {
-  const field = Object.keys(message).find((name) => rowsField.test(name) && typeof message[name] === 'number');
-  return field === undefined ? undefined : { ...message, [field]: multiplyRows(message[field] as number, factor) };
+/** The message with a multiple of the rows that it states, if it states any. */
+export function claimRows(message: Message, { rowsField }: CountFields, factor: number): Message {
+  const rows = rowsField === null ? null : message[rowsField];
+  return factor === 1 || typeof rows !== 'number' ? message : { ...message, [rowsField!]: multiplyRows(rows, factor) };
 }

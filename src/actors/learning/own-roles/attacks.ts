@@ -2,7 +2,7 @@
  * The attacks of federated rounds, for a user's own roles.
  *
  * They act on what a node sends, and not on what it trains. So any role that sends a vector can be Byzantine, such as an
- * edge that merges for others, and a node can send each of its neighbours another lie. forger.ts has the forgeries.
+ * edge that merges for others, and a node can send each of its neighbours another lie. forged-messages.ts has the forgeries.
  */
 import {
   defineAdversary,
@@ -18,7 +18,8 @@ import { forgeryKinds } from '../adversaries/forgery-kinds.ts';
 import { labelFlip } from '../adversaries/label-flip.ts';
 import { staleReplay } from '../adversaries/stale-replay.ts';
 import { findAttackedMessage, readSent, replaceSent, type AttackedMessage, type Sent } from './attacked-messages.ts';
-import { makeForger } from './forger.ts';
+import { whyFieldIsLacking } from './count-fields.ts';
+import { makeMessageForger } from './forged-messages.ts';
 
 /** The vectors that went to each receiver in messages of one kind, oldest first. */
 type Past = { readonly lag: number; readonly sent: Readonly<Record<`${string} ${NodeId}`, readonly Sent[]>> };
@@ -72,6 +73,18 @@ function refuseForNoMessage(adversary: AdversaryDefinition): AdversaryDefinition
   return { ...adversary, refuses: () => `${adversary.name} changes the vector that a node sends: ${remedy}` };
 }
 
+function refuseForLackingField(
+  adversary: AdversaryDefinition,
+  attacked: readonly AttackedMessage[],
+): AdversaryDefinition {
+  const attack = { name: adversary.name, readsHonest: adversary.tap === 'allHonest' };
+  return {
+    ...adversary,
+    refuses: (sections, wrapped) =>
+      whyFieldIsLacking(attacked, attack, wrapped) ?? adversary.refuses?.(sections, wrapped),
+  };
+}
+
 type RefusesFunction = NonNullable<AdversaryDefinition['refuses']>;
 
 /** Under a vertical partition, only one party has labels to flip. */
@@ -94,11 +107,11 @@ const findBackdoorRefusal: RefusesFunction = (sections, wrapped) => {
 /** Runs a user's attack on the `attacked` messages. */
 export function makeFileAttack(attacked: readonly AttackedMessage[]): FileAdversaryMaker {
   const make = attackByFile(
-    (forgery) => makeForger(forgery, attacked),
+    (forgery) => makeMessageForger(forgery, attacked),
     () => true,
   );
   return (file) => ({
-    ...(attacked.length === 0 ? refuseForNoMessage(make(file)) : make(file)),
+    ...(attacked.length === 0 ? refuseForNoMessage(make(file)) : refuseForLackingField(make(file), attacked)),
     attacksOnlyData: true,
   });
 }
@@ -106,7 +119,7 @@ export function makeFileAttack(attacked: readonly AttackedMessage[]): FileAdvers
 /** The adversaries of the roles of one `learning` protocol, whose `attacked` messages carry updates or models. */
 export function makeAttacks(attacked: readonly AttackedMessage[], learners: string): AdversaryDefinition[] {
   const onMessages = [
-    ...forgeryKinds.map((forgery) => makeForger(forgery, attacked)),
+    ...forgeryKinds.map((forgery) => makeMessageForger(forgery, attacked)),
     makeStaleReplay(attacked),
     makeSilence(attacked),
   ];
@@ -115,5 +128,6 @@ export function makeAttacks(attacked: readonly AttackedMessage[], learners: stri
     { ...labelFlip, roles: null, refuses: makeLabelFlipRefusal(learners) },
     { ...backdoor, roles: null, refuses: findBackdoorRefusal },
   ];
-  return all.map((adversary) => ({ ...adversary, attacksOnlyData: true }));
+  const checked = attacked.length === 0 ? all : all.map((adversary) => refuseForLackingField(adversary, attacked));
+  return checked.map((adversary) => ({ ...adversary, attacksOnlyData: true }));
 }

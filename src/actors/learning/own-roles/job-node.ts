@@ -6,7 +6,7 @@ import type { PackedForm } from '../../../ml/own-jobs/packed.ts';
 import { hyperparametersOf, type Hyperparameters } from '../../../ml/strategies/schedules.ts';
 import { isTester } from '../../../protocols/learning/own-roles/deployed-shares.ts';
 import { jobNoteKind, type JobNote } from '../../../protocols/learning/own-roles/laws/notes.ts';
-import { shortNameOf, type MadeVector } from '../../../protocols/learning/own-roles/observations.ts';
+import type { MadeVector } from '../../../protocols/learning/own-roles/observations.ts';
 import type { OwnShare } from '../../../protocols/learning/own-roles/section.ts';
 import { drawNameOf } from '../../../protocols/learning/training/dealt-rows.ts';
 import type { JobLabel, JobNode } from './job-runner.ts';
@@ -23,8 +23,8 @@ export function observeDone(
 }
 
 /** Tells the laws of training what `job-done` does not say. Call it directly before `observeDone`. */
-export function noteJob({ step, training }: JobNode, note: JobNote): void {
-  step.observe(jobNoteKind, { ...note, firstWeights: shortNameOf(training.firstWeights.blob) });
+export function noteJob({ step }: JobNode, note: JobNote): void {
+  step.observe(jobNoteKind, note);
 }
 
 /**

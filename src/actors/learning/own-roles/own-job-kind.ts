@@ -2,7 +2,15 @@
 import { ownJobPrefix, type OwnJobInput, type RowSet } from '../../../ml/own-jobs/job-input.ts';
 import type { OwnJobResult } from '../../../ml/own-jobs/job-task.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
-import { chooseSettings, randomStreamNameOf, packedFormOf, findRows, isOwnRowSet, observeDone } from './job-node.ts';
+import {
+  chooseSettings,
+  randomStreamNameOf,
+  packedFormOf,
+  findRows,
+  isOwnRowSet,
+  observeDone,
+  noteJob,
+} from './job-node.ts';
 import type { JobLabel, JobNode, LearningJobKind, PlannedTask } from './job-runner.ts';
 import type { JobSettings, OwnPrediction } from './job-types.ts';
 
@@ -56,10 +64,14 @@ export function planOwnJob(node: JobNode, request: OwnRequest, delivery?: OwnJob
   return { task: ownJobPrefix + job, input };
 }
 
-/** Runs every job of the user's. Orrery cannot see into such a job, so it observes no vector that the job has made. */
+/** Runs every job of the user's. Orrery cannot see into such a job, so `job-done` has no sum for what the job has made. */
 export const ownJobKind: LearningJobKind<OwnRequest, OwnJobResult> = {
   plan: (node, request) => planOwnJob(node, request),
   end(node, request, { gives: resultFields }) {
+    if (request.on === 'train') {
+      const { rate } = chooseSettings(node, request).hyperparameters;
+      noteJob(node, { of: 'training', rows: node.training.samples, rate });
+    }
     observeDone(node, request.job, request);
     return { event: { ...resultFields, type: request.job } };
   },

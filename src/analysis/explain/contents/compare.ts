@@ -38,7 +38,7 @@ export class ContentsComparison {
 
   /** Undefined unless the finding is a broken law, and the run has made a model. */
   async tabulate({ property, message }: Finding): Promise<ContentsTable | undefined> {
-    const found = this.#isLaw(property) ? this.#watch.findModel(message) : undefined;
+    const found = this.#isLaw(property) ? this.#watch.findModel(property) : undefined;
     if (found === undefined) return undefined;
 
     const { scenario } = this.#request;

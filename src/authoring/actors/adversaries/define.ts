@@ -26,7 +26,7 @@ import type { OptionName, OptionValues } from './options.ts';
  * The frames that an adversary reads besides the frames sent to it: no further frames (`own`), the frames of colluding
  * adversaries, or the frames of all honest nodes (the omniscient adversary of the literature). `traffic` reads no
  * frame: it gets a `TrafficSighting` of each frame of the kinds in `overhears`, on every link, so list all kinds that
- * look alike there. No tap reads a node's private state.
+ * look alike there. No tap reads a node's state, but `allHonest` may overhear the results of tasks.
  */
 export type Tap = 'own' | 'colluders' | 'allHonest' | 'traffic';
 
@@ -102,6 +102,8 @@ export interface Wrapped {
   readonly options: OptionValues;
   readonly liars: number;
   readonly nodes: number;
+  /** @internal Whether the entry has `as: any`. */
+  readonly isAny?: boolean;
   /** @internal The nodes that the entry wraps. */
   readonly liarIds?: readonly NodeId[];
   /** @internal The ascending indices of each role's nodes. */
@@ -135,7 +137,7 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   /** The roles that the adversary can wrap; null for any role. */
   readonly roles: readonly string[] | null;
   readonly tap: Tap;
-  /** The message kinds that the tap delivers. */
+  /** The message kinds that the tap delivers. A task's name gives its results, as `{ kind, round, ...result }`. */
   readonly overhears: readonly string[];
   readonly copies: 1 | 2;
   /**

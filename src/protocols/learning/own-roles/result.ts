@@ -16,7 +16,7 @@ import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax, type Contributions } from '../training/contributions.ts';
 import { readRowList } from '../training/row-list.ts';
 import { CompressionUse } from './compression-use.ts';
-import { VectorLineage } from './lineage.ts';
+import { ModelShares } from './model-shares.ts';
 import type { JobFailure, LearningData, ModelEvaluated } from './observations.ts';
 import { ruleAppliedKind } from './rule-use.ts';
 import type { PreparedTraining } from './section.ts';
@@ -30,7 +30,7 @@ const { isKind } = observing<LearningData>();
 class OwnRolesWatch implements ResultWatch {
   readonly #section: Section;
   /** Undefined where the result lists no learners, because they are too many. */
-  readonly #lineage: VectorLineage | undefined;
+  readonly #shares: ModelShares | undefined;
   /** The models of the highest round, by their SHA-256. Each node of a decentralised training may deliver its own. */
   readonly #deliveries = new Map<string, Delivery>();
   readonly #evaluationsByModelName = new Map<string, ModelEvaluated>();
@@ -50,12 +50,12 @@ class OwnRolesWatch implements ResultWatch {
     const shards = labelsAt !== undefined ? [] : Object.values(ofNodes).map(({ share }) => share?.train ?? null);
     this.#losses = new DealtLosses(section as ValueMap & DealtOptions, shards);
     const { learners, firstWeights } = this.#section;
-    this.#lineage = learners.count <= listedSitesMax ? new VectorLineage(firstWeights.blob) : undefined;
+    this.#shares = learners.count <= listedSitesMax ? new ModelShares(firstWeights.blob) : undefined;
   }
 
   observe(observation: Observation): void {
     // An adversary's vectors are parts of the model too.
-    if (isKind(observation, 'job-done')) this.#lineage?.add(observation.node, observation.data);
+    if (isKind(observation, 'job-done')) this.#shares?.add(observation, observation.data);
     if (isKind(observation, 'job-done')) this.#compressionUse.add(observation.node, observation.data);
     this.#isRuleApplied ||= observation.kind === ruleAppliedKind;
     if (isKind(observation, 'job-failed') || isKind(observation, 'job-abandoned')) {
@@ -153,7 +153,7 @@ class OwnRolesWatch implements ResultWatch {
   }
 
   #countLearners(model: string): Contributions | null {
-    const contributions = this.#lineage?.count(model) ?? null;
+    const contributions = this.#shares?.count(model) ?? null;
     const withoutRows = Object.entries(this.#section.ofNodes)
       .filter(([, { samples }]) => samples === 0)
       .map(([site]) => ({ site, rounds: 0, weight: 0, reason: 'it was dealt no rows' }));

@@ -10,7 +10,7 @@ import { replaceFigures } from '../result/watch.ts';
 import { defined } from '../round-commit/carried.ts';
 import { findContribution, listedSitesMax, type Contributions } from '../training/contributions.ts';
 import { federatedRounds } from '../training/site-options.ts';
-import { VectorLineage } from './lineage.ts';
+import { ModelShares } from './model-shares.ts';
 import type { LearningData } from './observations.ts';
 import type { PreparedTraining } from './section.ts';
 
@@ -24,7 +24,7 @@ export class OwnSitesWatch implements ResultWatch {
   readonly #ofNamedModels: ResultWatch;
   readonly #ofSites: SiteResultsWatch;
   /** Undefined where the result lists no sites, because they are too many. */
-  readonly #lineage: VectorLineage | undefined;
+  readonly #shares: ModelShares | undefined;
   /** By the SHA-256 of a model of the highest round, the delivery whose scores cover the most rows. */
   readonly #deliveries = new Map<string, Received>();
   /** Why each site that has refused a job did so first. */
@@ -36,14 +36,14 @@ export class OwnSitesWatch implements ResultWatch {
     this.#ofNamedModels = ofNamedModels;
     this.#ofSites = new SiteResultsWatch(section);
     const { learners, firstWeights } = this.#section;
-    this.#lineage = learners.count <= listedSitesMax ? new VectorLineage(firstWeights.blob) : undefined;
+    this.#shares = learners.count <= listedSitesMax ? new ModelShares(firstWeights.blob) : undefined;
   }
 
   observe(observation: Observation): void {
     const { kind, node, data, honest } = observation;
     this.#ofNamedModels.observe(observation);
     this.#ofSites.observe(observation);
-    if (isKind(observation, 'job-done')) this.#lineage?.add(node, observation.data);
+    if (isKind(observation, 'job-done')) this.#shares?.add(observation, observation.data);
     if (kind === 'site-refused' && !this.#refusals.has(node)) this.#refusals.set(node, String(data['reason']));
     if (kind === 'model-received' && honest) this.#noteDelivery(String(data['weights']), readReceived(data));
   }
@@ -73,7 +73,7 @@ export class OwnSitesWatch implements ResultWatch {
   }
 
   #countSites(model: string): Contributions | null {
-    const contributions = this.#lineage?.count(model) ?? null;
+    const contributions = this.#shares?.count(model) ?? null;
     if (contributions === null) return null;
     const refused = Array.from(this.#refusals, ([site, reason]) => ({
       ...findContribution(contributions, site),

@@ -10,7 +10,9 @@ const honest = ['worker-01', 'worker-02', 'worker-03'];
 const liars = ['worker-00', 'worker-04'];
 const [own, lie] = [blobNamed('a'), blobNamed('b')];
 const updateOf = (worker: string) => blobNamed(worker.slice(-1));
-const patience: InputEvent = { type: 'adversary/patience' };
+/** The timer of a held update. It ends the attacker's patience, or is shortened once all honest updates are known. */
+const timerOf = (round: number): InputEvent => ({ type: `adversary/round-${round}` });
+const patience = timerOf(1);
 const tasksIn = (said: readonly AdversaryCommand[]) =>
   said.flatMap((command) => (command.type === 'compute' ? [command] : []));
 const kinds = (said: readonly AdversaryCommand[]) => said.map(({ type }) => type);
@@ -55,7 +57,7 @@ describe('a forger that reads nobody', () => {
         seed: 1,
         worker: 'worker-00',
         round: 4,
-        workers: 2,
+        workers: 5,
         liars: 2,
       } as never),
     ]);
@@ -111,11 +113,9 @@ describe.each(readers)('%s, which reads the honest', (name) => {
     expect(said).toEqual([]);
     const waiting = liar.hears(trained(1, own));
     expect(waiting.give).toEqual([]);
-    expect(waiting.say).toEqual([
-      { type: 'arm', id: 'adversary/patience', delayUs: 1_000_000, event: 'adversary/patience' },
-    ]);
-    const { say } = liar.notices(overheard(order[2]!, 1, updateOf(order[2]!)));
-    expect(kinds(say)).toEqual(['compute', 'cancel']);
+    expect(waiting.say).toEqual([{ type: 'arm', id: patience.type, delayUs: 1_000_000, event: patience.type }]);
+    expect(liar.notices(overheard(order[2]!, 1, updateOf(order[2]!))).say).toMatchObject([{ delayUs: 1 }]);
+    const { say } = liar.notices(patience);
     expect(readIn(say)).toEqual([honest.map(updateOf)]);
     expect(tasksIn(say)[0]!.input).toMatchObject({ workers: 5, liars: 2, own });
     expect(liar.notices(overheard('worker-01', 1, updateOf('worker-01')))).toEqual({ give: [], say: [] });
@@ -125,7 +125,8 @@ describe.each(readers)('%s, which reads the honest', (name) => {
   it('forges at once where it has overheard all before its own training ended', () => {
     const liar = asked(name);
     for (const worker of honest) liar.notices(overheard(worker, 1, updateOf(worker)));
-    expect(readIn(liar.hears(trained(1, own)).say)).toEqual([honest.map(updateOf)]);
+    expect(liar.hears(trained(1, own)).say).toMatchObject([{ type: 'arm', delayUs: 1 }]);
+    expect(readIn(liar.notices(patience).say)).toEqual([honest.map(updateOf)]);
   });
 
   it('forges of what there is when its patience is over, and of nothing more then', () => {
@@ -154,10 +155,10 @@ describe.each(readers)('%s and what it overhears', (name) => {
     expect(liar.memory).toEqual(before);
   });
 
-  it('counts the first of two updates of one worker', () => {
+  it('counts the last of two updates of one worker', () => {
     const liar = asked(name);
     liar.hears(trained(1, own));
-    for (const update of [updateOf('worker-01'), lie]) liar.notices(overheard('worker-01', 1, update));
+    for (const update of [lie, updateOf('worker-01')]) liar.notices(overheard('worker-01', 1, update));
     expect(readIn(liar.notices(patience).say)).toEqual([[updateOf('worker-01')]]);
   });
 
@@ -170,7 +171,7 @@ describe.each(readers)('%s and what it overhears', (name) => {
     liar.says(training(2));
     liar.hears(trained(2, own));
     for (const worker of honest.slice(1)) liar.notices(overheard(worker, 1, updateOf(worker)));
-    expect(readIn(liar.notices(patience).say)).toEqual([[lie]]);
+    expect(readIn(liar.notices(timerOf(2)).say)).toEqual([[lie]]);
   });
 
   it('does not begin the next round with the update of the one before', () => {
@@ -180,7 +181,8 @@ describe.each(readers)('%s and what it overhears', (name) => {
     for (const worker of honest) expect(liar.notices(overheard(worker, 2, updateOf(worker))).say).toEqual([]);
     expect(liar.notices(patience).say).toEqual([]);
     expect(liar.hears(trained(1, own))).toEqual(given(trained(1, own)));
-    expect(tasksIn(liar.hears(trained(2, own)).say)).toMatchObject([
+    liar.hears(trained(2, own));
+    expect(tasksIn(liar.notices(timerOf(2)).say)).toMatchObject([
       { key: 'adversary/round-2', input: { round: 2, own } },
     ]);
   });
@@ -212,11 +214,12 @@ it('mimic stays with its first victim when other workers are missing', () => {
   const liar = asked('mimic');
   for (const worker of honest) liar.notices(overheard(worker, 1, updateOf(worker)));
   liar.hears(trained(1, own));
+  liar.notices(patience);
   liar.notices({ ...forged(1), result: { update: lie, victim: 2 } });
   liar.says(training(2));
   liar.hears(trained(2, own));
   for (const worker of honest.slice(1)) liar.notices(overheard(worker, 2, updateOf(worker)));
-  expect(tasksIn(liar.notices(patience).say)[0]!.input).toMatchObject({ attack: { victim: 1 } });
+  expect(tasksIn(liar.notices(timerOf(2)).say)[0]!.input).toMatchObject({ attack: { victim: 1 } });
 });
 
 it('where workers are sampled, a forger counts those of the round', () => {

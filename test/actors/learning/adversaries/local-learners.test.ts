@@ -3,7 +3,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runScenario } from 'orrery/testing';
 import { describe, expect, test } from 'vitest';
+import { forgeryKinds } from '../../../../src/actors/learning/adversaries/forgery-kinds.ts';
 import { runAttackControls } from '../../../../src/analysis/explain/attack-controls.ts';
+import { fullStrengthName } from '../../../../src/run/attack-strength.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -23,9 +25,9 @@ describe.each(ways)('$section', ({ section, role, others, options }) => {
   });
   const run = (entry: object, seed = 1) => runScenario(attacked(entry), { seed });
 
-  test('`any` takes the attacks that need only their own update, and its find has controls', async () => {
-    const found = await run({ as: 'any' }, 2);
-    expect(found.scenario.wrap).toMatchObject([{ as: 'gaussian', options: { deviation: 10 } }]);
+  test('`any` begins with an omniscient attack, and its find has controls', async () => {
+    const found = await run({ as: 'any' });
+    expect(found.scenario.wrap).toMatchObject([{ as: 'ipm', options: { factor: 100 } }]);
     expect(found.verdict).toBe('fail');
     const controls = await runAttackControls({ ...found, property: found.findings[0].property });
     expect(controls.at(-1)).toMatch(/^the same attack on the rule median: loss [\d.]+, passes$/u);
@@ -35,7 +37,7 @@ describe.each(ways)('$section', ({ section, role, others, options }) => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'attacked.yaml'), JSON.stringify(attacked({ as: 'any' })));
     const first = await orreryHere(['run', 'attacked.yaml', '--out', 'run', '--no-report'], { folder });
-    expect(readFileSync(join(folder, 'run', 'scenario.resolved.yaml'), 'utf8')).toContain('as: scaling');
+    expect(readFileSync(join(folder, 'run', 'scenario.resolved.yaml'), 'utf8')).toContain('as: ipm');
     const again = await orreryHere(['replay', 'run'], { folder });
     expect(again.stdout).toContain(/trace=\w+/u.exec(first.stdout)[0]);
   });
@@ -47,8 +49,25 @@ describe.each(ways)('$section', ({ section, role, others, options }) => {
     expect(late.faultHits[`wrap.${role}`]).toBe(early.faultHits[`wrap.${role}`] - 2);
   });
 
+  const omniscient = forgeryKinds.filter(({ readsHonest }) => readsHonest).map(({ name }) => name);
+  test.each(omniscient)('%s has its full strength', async (as) => {
+    const { findings, faultHits } = await run({ as });
+    expect(findings.map(({ property }) => property)).not.toContain(fullStrengthName);
+    expect(faultHits[`wrap.${role}`]).toBeGreaterThanOrEqual(2);
+  });
+
+  test('an attack sees the honest updates', async () => {
+    const folder = temporaryFolder();
+    const judge = async (expected: number) => {
+      const source = `export default ({ own, honest }) => own.map((value) => (honest.length === ${expected} ? value : 50));`;
+      writeFileSync(join(folder, `sees-${expected}.mjs`), source);
+      return (await runScenario(attacked({ as: `./sees-${expected}.mjs` }), { folder })).verdict;
+    };
+    expect([await judge(4), await judge(3)]).toEqual(['pass', 'fail']);
+  });
+
   test('attacks that cannot work are refused with the reason', async () => {
-    await expect(run({ as: 'ipm' })).rejects.toThrow('ipm forges from the honest updates of a round');
+    await expect(run({ as: 'ipm', rowsFactor: 9 })).rejects.toThrow('rowsFactor would have no effect');
     await expect(run({ as: 'label-flip' })).rejects.toThrow('has no labels to flip');
   });
 });

@@ -75,12 +75,12 @@ test('a robust rule and an attacker each make the factors inexact, and the table
   expect(attacked.contents!.isCompared).toBe(true);
 });
 
-test('after an own job, the table has the aggregate, which is still known', async () => {
+test('after an own job, the table has the factors of the newest round, and says that older ones are unknown', async () => {
   const { contents } = await ask({}, 'standin.shifts=true');
   expect(contents).toMatchObject({
-    model: 'the merged update of round 4 at server-00',
-    rows: [{ firstRound: 4, factors: [0.5, 0.25, 0.25, 0, 1], withoutFaults: [0.25, 0.25, 0.25, 0.25, 1] }],
-    notes: [],
+    model: 'the merged model of round 4 at server-00',
+    rows: [{ lastRound: 3 }, { firstRound: 4, factors: [0.5, 0.25, 0.25, 0, 1] }],
+    notes: [expect.stringContaining('cannot follow the arithmetic of your own job')],
   });
 });
 

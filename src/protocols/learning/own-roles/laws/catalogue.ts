@@ -11,6 +11,7 @@ type Law = { readonly name: string; readonly unexercised: string };
 
 const noUpdates = 'too few updates were combined';
 const noSteps = 'too few models were delivered';
+const noHabit = 'too few rounds are alike';
 
 /** The laws that a hunt learns, by their ids. */
 export const learnedLaws = {
@@ -34,6 +35,15 @@ export const learnedLaws = {
     unexercised: 'no server delivers six rounds or more',
   },
   everyone: { name: 'no learner is left out of every round', unexercised: 'fewer than four rounds were trained' },
+  kept: { name: 'the state of a counted job is kept', unexercised: 'no node takes up its result in a later round' },
+  single: { name: 'no step is taken twice in a round', unexercised: noHabit },
+  ahead: { name: 'no state is ahead of its model', unexercised: noHabit },
+  label: {
+    name: 'no value is passed on under a wrong round',
+    unexercised:
+      "no message has a value beside its round, whose field is round unless learning(…) has fields: { round: 'NAME' }",
+  },
+  counter: { name: 'no counter turns back', unexercised: 'no job takes a counter' },
 } as const satisfies Record<string, Law>;
 
 /** The names of the laws that are in force where the protocol declares the part of that name. */
@@ -50,28 +60,32 @@ export const learnedLawIds = Object.keys(learnedLaws) as LearnedLawId[];
 export const declaredLawIds = Object.keys(declaredLaws) as (keyof typeof declaredLaws)[];
 export const lawIds: readonly LawId[] = [...learnedLawIds, ...declaredLawIds];
 
-/** The laws that must tell a model from a change. They are not judged if the first weights are all zeros. */
-export const lawsOfModels: ReadonlySet<LawId> = new Set([
-  'base',
-  'whole',
-  'forward',
-  'state',
-  'rate',
-  'steady',
-  'weighs',
-  'missing',
-]);
+/** The laws that hold a protocol to its habits of wiring. `once`, `spent` and `base` do so for the user's own jobs. */
+export const wiringLawIds = ['once', 'spent', 'base', 'kept', 'single', 'ahead', 'label', 'counter'] as const;
+export type WiringLawId = (typeof wiringLawIds)[number];
 
-/** Why `lawsOfModels` are not judged, and what the user can do. It follows the word "because". */
-export const zeroWeightsReason =
-  'the first weights are all zeros, so a model looks like an update. To judge these laws, start from random weights';
+/** The laws that mean nothing without a habit. */
+export const lawsOfHabits: readonly LawId[] = wiringLawIds.slice(3);
+
+/** The law of an entry under `training.laws` or `waives`, which may go on with a habit or its key. */
+export const lawOf = (entry: string): LawId => entry.split(' ')[0] as LawId;
 
 export const isLearnedLaw = (id: LawId): id is LearnedLawId => Object.hasOwn(learnedLaws, id);
 
 export const nameLaw = (id: LawId): string => (isLearnedLaw(id) ? learnedLaws[id].name : declaredLaws[id]);
 
+/** The names of the fields in which messages state their round and their sender's rows; null if no message does. */
+export interface DeclaredFields {
+  /** The default is `round`. */
+  readonly round?: string | null;
+  /** The default is `samples`, `rows` or `examples`, also after `num` or `num_`. */
+  readonly rows?: string | null;
+}
+
 /** What runs without faults cannot show of a protocol. These are parts of `learning(…)`. */
 export interface Declarations {
+  /** The fields that attacks and laws read, as in `{ round: 'step', rows: 'count' }`. */
+  readonly fields?: DeclaredFields;
   /**
    * `none` if every update must be trained from the model that it is added to. Otherwise, by how many rounds that model
    * may be newer, and whether an older update must weigh less than a fresher one in the same sum.
@@ -81,17 +95,23 @@ export interface Declarations {
   readonly weighs?: 'rows' | 'equally';
   /** Whether the other updates of a round make up for a missing one, or keep the weight that they had. */
   readonly missing?: 'renormalise' | 'countAsZero';
-  /** The ids of the laws that this protocol breaks on purpose. They neither fail a run nor warn. */
-  readonly waives?: readonly LearnedLawId[];
+  /**
+   * The laws that this protocol breaks on purpose. They neither fail a run nor warn. A law of wiring can be waived for one
+   * field, as in `kept stepped.momentum`.
+   */
+  readonly waives?: readonly (LearnedLawId | `${WiringLawId} ${string}`)[];
 }
 
 /** The keys of `Declarations`. */
-export const declarationKeys = [...declaredLawIds, 'waives'] as const;
+export const declarationKeys = ['fields', ...declaredLawIds, 'waives'] as const;
 
-/** The value of `training.laws`: `off`, or by role the learned laws that hold its nodes. */
+const HabitText = Schema.String.check(Schema.isPattern(new RegExp(`^(?:${wiringLawIds.join('|')}) .+ = .+$`, 'u')));
+const PlainLaw = Schema.Literals(learnedLawIds.filter((id) => !lawsOfHabits.includes(id)));
+
+/** The value of `training.laws`: `off`, or by role the learned laws and habits that hold its nodes. */
 export const LawsInForce = Schema.Union([
   Schema.Literal('off'),
-  Schema.Record(Schema.String, Schema.Array(Schema.Literals(learnedLawIds))),
+  Schema.Record(Schema.String, Schema.Array(Schema.Union([PlainLaw, HabitText]))),
 ]);
 export type LawsInForce = typeof LawsInForce.Type;
 
@@ -108,6 +128,10 @@ export interface LawCheck {
   readonly violation?: string;
   /** The observation of the earlier job that the violation is about. */
   readonly earlier?: Observation | undefined;
+  /** For the check of a habit: the entry of `waives` that lifts this habit alone. */
+  readonly waiver?: string;
+  /** Set if the violation says that a declared law cannot be judged. */
+  readonly isUnjudged?: true;
 }
 
 /** Makes the check of a law that needs no other evidence than that it holds. */
@@ -134,7 +158,7 @@ export function checkDeclarations({ staleness = 'none', weighs = 'rows', missing
   if (missing !== undefined && !['renormalise', 'countAsZero'].includes(missing)) {
     throw new Error("the part missing of learning() is 'renormalise' or 'countAsZero'");
   }
-  if (!Array.isArray(waives) || waives.some((id) => !learnedLawIds.includes(id))) {
+  if (!Array.isArray(waives) || waives.some((entry) => !isLearnedLaw(lawOf(String(entry))))) {
     throw new Error(`the part waives of learning() is a list of these laws: ${learnedLawIds.join(', ')}`);
   }
 }

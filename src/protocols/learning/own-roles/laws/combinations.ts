@@ -1,53 +1,50 @@
 /**
- * Knows each vector of a run as a linear combination of the first weights and of trainings.
+ * States the values of a run's lineage (../lineage.ts) as linear combinations of trainings.
  *
- * A vector is named by its bytes, so it stays known through messages, saves and restarts. A vector that no job of
- * Orrery's has made is unknown, and so is everything that is computed from it. Memory is bounded: a vector states only
- * the factors of the latest trainings, and the vectors that were unused for longest are forgotten.
- *
- * ../lineage.ts has the factors of all trainings, but only for one model, and only at the end of a run.
+ * Memory is bounded: a vector states only the factors of the latest trainings, and the vectors that were unused for
+ * longest are forgotten. A value that no job has made is unknown, and so is everything that is computed from it.
  */
 import type { NodeId } from '../../../../kernel/ids.ts';
 import type { Observation } from '../../../../kernel/properties.ts';
+import type { JobValue } from '../lineage.ts';
 
-/** One update that a learner has trained. Trainings that give equal bytes count as one training. */
+/** One update that a learner has trained. A repeated job is the same training. */
 export interface Training {
   /** Trainings are numbered from 0, in the order in which they end. */
   readonly id: number;
   readonly learner: NodeId;
   readonly round: number;
   readonly rows: number;
-  /** The name of the weights that the training began with. */
-  readonly base: string;
+  /** The ids of the values that the training began with. Only an own job can have several. */
+  readonly bases: readonly number[];
   readonly observation: Observation;
 }
 
 /** What a vector consists of. */
 export interface Combination {
-  /** The factor of the first weights: 1 for a model, and 0 for a change of a model. */
-  readonly start: number;
   /** `factors[0]` is the factor of the training with this id, and the factors of later trainings follow in order. */
   readonly firstId: number;
   readonly factors: Float64Array;
-  /** False after a robust rule or a forgery. The factors then only say which trainings have had a part. */
+  /** False after a robust rule, a forgery or an own job. The factors are then those that the roles have asked for. */
   readonly isExact: boolean;
+  /** An own job has computed with the trainings up to this round, so each of them that has a part has the factor 1. */
+  readonly hiddenRound: number;
 }
 
 /** A vector whose combination is known. */
 export interface KnownVector extends Combination {
-  readonly name: string;
-  /** The job, the round and the role that first made the vector. The role is empty for first weights. */
+  readonly value: JobValue;
+  /** These are those of the value and of its job. The role is empty for first weights. */
+  readonly id: number;
+  readonly start: number;
   readonly job: string;
   readonly round: number;
   readonly role: string;
-  /** The nodes that have made these bytes, each with the incarnation in which it first made them. */
-  readonly makers: Map<NodeId, number>;
-  /** Each pair of node and round that has made these bytes. A repeated round adds no entry. */
-  readonly origins: Set<string>;
-  /** How many jobs have made the vector, repeats included. */
-  timesMade: number;
+  readonly node: NodeId;
+  /** The incarnation in which the node first made the vector. */
+  readonly incarnation: number;
   /** Whether an adversary has made the vector, even if only by copying an honest vector. */
-  isForged: boolean;
+  readonly isForged: boolean;
   isDelivered: boolean;
   isTrainedFrom: boolean;
   /**
@@ -55,8 +52,8 @@ export interface KnownVector extends Combination {
    * momentum.
    */
   readonly usesState: boolean;
-  /** The name of the model from which this model continues. Following these names gives the model's *history*. */
-  readonly parent: string | undefined;
+  /** The id of the model from which this model continues. Following these ids gives the model's *history*. */
+  readonly parent: number | undefined;
 }
 
 /** A vector with its factor in a sum. */
@@ -72,11 +69,9 @@ const historyMax = 256;
 
 /** A smaller factor is what rounding leaves where two terms cancel. */
 const factorMin = 1e-11;
-/** Two factors that differ by less than this count as equal. */
-export const tolerance = 1e-6;
 
 /** The combination of a vector of zeros. */
-export const nothing: Combination = { start: 0, firstId: 0, factors: new Float64Array(), isExact: true };
+export const nothing: Combination = { firstId: 0, factors: new Float64Array(), isExact: true, hiddenRound: -1 };
 
 /** The factor of the training `id` in a combination; 0 if the combination states no factor for it. */
 export const factorOf = ({ firstId, factors }: Combination, id: number): number => factors[id - firstId] ?? 0;
@@ -84,13 +79,10 @@ export const factorOf = ({ firstId, factors }: Combination, id: number): number 
 /** Whether a training has a part in a vector. */
 export const holds = (vector: Combination, id: number): boolean => Math.abs(factorOf(vector, id)) > factorMin;
 
-/** Whether a vector is a model or a multiple of a model, and not a change. */
-export const isModel = ({ start }: Pick<Combination, 'start'>): boolean => Math.abs(start) > tolerance;
-
 /** The known vectors and the trainings of one run. */
 export class Combinations {
   /** In the order of their last use. */
-  readonly #vectors = new Map<string, KnownVector>();
+  readonly #vectors = new Map<number, KnownVector>();
   readonly #trainings = new Map<number, Training>();
   #trainingCount = 0;
   #factorCount = 0;
@@ -101,22 +93,22 @@ export class Combinations {
   }
 
   /** Finds a vector for a job that uses it, and so keeps it from being forgotten. */
-  use(name: string): KnownVector | undefined {
-    const vector = this.#vectors.get(name);
-    if (vector !== undefined && this.#vectors.delete(name)) this.#vectors.set(name, vector);
+  use({ id }: Pick<JobValue, 'id'>): KnownVector | undefined {
+    const vector = this.#vectors.get(id);
+    if (vector !== undefined && this.#vectors.delete(id)) this.#vectors.set(id, vector);
     return vector;
   }
 
-  find(name: string | undefined): KnownVector | undefined {
-    return name === undefined ? undefined : this.#vectors.get(name);
+  find(id: number | undefined): KnownVector | undefined {
+    return id === undefined ? undefined : this.#vectors.get(id);
   }
 
   add(vector: KnownVector): void {
-    this.#vectors.set(vector.name, vector);
+    this.#vectors.set(vector.id, vector);
     this.#factorCount += vector.factors.length;
     while (this.#vectors.size > vectorsMax || this.#factorCount > factorsMax) {
       const [oldest] = this.#vectors.values();
-      this.#vectors.delete(oldest!.name);
+      this.#vectors.delete(oldest!.id);
       this.#factorCount -= oldest!.factors.length;
     }
   }
@@ -127,16 +119,16 @@ export class Combinations {
     this.#trainingCount += 1;
     this.#trainings.set(id, { ...training, id });
     this.#trainings.delete(id - trainingsMax);
-    return { start: 0, firstId: id, factors: Float64Array.of(1), isExact: true };
+    return { ...nothing, firstId: id, factors: Float64Array.of(1) };
   }
 
   /** The sum of the terms. */
   combine(terms: readonly Term[]): Combination {
-    let start = 0;
+    let hiddenRound = -1;
     let lowestId = Infinity;
     let endId = 0;
-    for (const [vector, factor] of terms) {
-      start += factor * vector.start;
+    for (const [vector] of terms) {
+      hiddenRound = Math.max(hiddenRound, vector.hiddenRound);
       if (vector.factors.length === 0) continue;
       lowestId = Math.min(lowestId, vector.firstId);
       endId = Math.max(endId, vector.firstId + vector.factors.length);
@@ -147,10 +139,20 @@ export class Combinations {
     for (const [vector, factor] of terms) {
       const shift = vector.firstId - firstId;
       for (let place = Math.max(0, -shift); place < vector.factors.length; place += 1) {
-        factors[place + shift]! += factor * vector.factors[place]!;
+        const part = factor * vector.factors[place]!;
+        const isHidden = hiddenRound >= 0 && this.#trainings.get(vector.firstId + place)!.round <= hiddenRound;
+        if (!isHidden) factors[place + shift]! += part;
+        else if (Math.abs(part) > factorMin) factors[place + shift] = 1;
       }
     }
-    return { start, firstId, factors, isExact: terms.every(([vector]) => vector.isExact) };
+    return { firstId, factors, isExact: terms.every(([vector]) => vector.isExact), hiddenRound };
+  }
+
+  /** What an own job makes of its inputs. Each of their trainings has a part in it, by a factor that is unknown. */
+  mix(inputs: readonly Combination[]): Combination {
+    const all = this.combine(inputs.map((input) => [{ ...input, hiddenRound: Infinity }, 1]));
+    const hiddenRound = this.listTrainings(all).reduce((newest, { round }) => Math.max(newest, round), -1);
+    return { ...all, isExact: false, hiddenRound };
   }
 
   /** The remembered trainings that have a part in `vector` but not in `except`, the earliest first. */

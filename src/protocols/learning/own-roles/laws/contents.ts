@@ -7,13 +7,13 @@ import type {
   ModelContents,
 } from '../../../../authoring/protocols/model-contents.ts';
 import type { NodeId } from '../../../../kernel/ids.ts';
-import { observing, type Observation } from '../../../../kernel/properties.ts';
+import type { Observation } from '../../../../kernel/properties.ts';
 import { groupDigits } from '../../../../kernel/text/plain-words.ts';
-import type { JobDone } from '../observations.ts';
-import type { LawCheck } from './catalogue.ts';
-import { factorOf, isModel, trainingsMax, type KnownVector, type Training } from './combinations.ts';
+import type { JobValue } from '../lineage.ts';
+import { isModel } from '../value-choice.ts';
+import { nameLaw, type LawCheck, type LawId } from './catalogue.ts';
+import { factorOf, trainingsMax, type KnownVector, type Training } from './combinations.ts';
 import { LawJudge, type LawfulProtocol } from './judge.ts';
-import { isJobNote, type JobNoteData } from './notes.ts';
 
 /** The vector that a job has delivered, trained from or made. */
 interface Subject {
@@ -26,10 +26,9 @@ interface Subject {
   readonly isDelivery: boolean;
 }
 
-const { isKind } = observing<{ 'job-done': JobDone }>();
-
 const caveats = {
-  unknown: 'Orrery cannot follow the arithmetic of your own job or task, so the factors are not known.',
+  unknown: 'Orrery cannot follow the arithmetic of your own task, so the factors are not known.',
+  ownJob: 'Orrery cannot follow the arithmetic of your own job. The factors only show which updates have had a part.',
   robust: 'A robust rule has no exact factors. These only show which updates have had a part.',
   forged:
     "Attackers have made some of the updates, so the factors are not exact: an attacker's update may hold anything. " +
@@ -42,8 +41,6 @@ class ContentsReader {
   readonly #judge: LawJudge;
   readonly #learnersRole: string;
   readonly #learners: readonly NodeId[];
-  /** By node, the note of the job whose `job-done` comes next. */
-  readonly #notes = new Map<NodeId, JobNoteData>();
   #hasForgeries = false;
 
   constructor(protocol: LawfulProtocol, setting: LawSetting) {
@@ -54,34 +51,32 @@ class ContentsReader {
 
   /** Takes the next observation. `subject` is present if it ends a job of an honest node that laws judge. */
   observe(observation: Observation): { checks: readonly LawCheck[]; subject?: Subject | undefined } {
-    const { node, honest } = observation;
     const checks = this.#judge.observe(observation);
-    if (isJobNote(observation)) this.#notes.set(node, observation.data);
-    if (!isKind(observation, 'job-done')) return { checks };
-
-    const note = this.#notes.get(node);
-    this.#notes.delete(node);
-    this.#hasForgeries ||= !honest;
-    return { checks, subject: honest ? this.#findSubject(node, observation.data, note) : undefined };
+    if (observation.kind !== 'job-done') return { checks };
+    this.#hasForgeries ||= !observation.honest;
+    const { latest } = this.#judge;
+    return { checks, subject: observation.honest && latest !== undefined ? this.#findSubject(latest) : undefined };
   }
 
-  #findSubject(node: NodeId, { job, round, made }: JobDone, note: JobNoteData | undefined): Subject | undefined {
-    const find = (name: string | undefined): KnownVector | undefined => this.#judge.combinations.find(name);
+  #findSubject({ job, note, model }: NonNullable<LawJudge['latest']>): Subject | undefined {
+    const { node, round, kind, results } = job;
+    const find = (value: JobValue | undefined): KnownVector | undefined => this.#judge.combinations.find(value?.id);
     const name = (noun: string): string => `the ${noun} of round ${round} at ${node}`;
     const common = { node, round, isDelivery: note?.of === 'delivery' };
     if (note?.of === 'training') {
-      return { ...common, name: `the model from which ${node} trains round ${round}`, vector: find(note.base) };
+      const base = job.reads.find(({ slot }) => slot === 'weights') ?? job.reads[0];
+      return { ...common, name: `the model from which ${node} trains round ${round}`, vector: find(base?.value) };
     }
     if (note?.of === 'delivery') {
       const shared = note.name === '' ? 'model' : `model "${note.name}"`;
-      return { ...common, name: name(note.isPersonal ? 'personal model' : shared), vector: find(note.model) };
+      return { ...common, name: name(note.isPersonal ? 'personal model' : shared), vector: model };
     }
-    if (job !== 'merge' && job !== 'sum') return undefined;
+    if (kind !== 'merge' && kind !== 'sum') return undefined;
 
     // A merge makes an aggregate and then a model. If its weights are unknown, the aggregate may still be known.
-    const vector = find(made[1]?.name) ?? find(made[0]?.name);
+    const vector = find(results[1]) ?? find(results[0]);
     const noun = vector !== undefined && isModel(vector) ? 'model' : 'update';
-    return { ...common, name: name(`${job === 'merge' ? 'merged' : 'summed'} ${noun}`), vector };
+    return { ...common, name: name(`${kind === 'merge' ? 'merged' : 'summed'} ${noun}`), vector };
   }
 
   /** Call it soon after the subject's job, because old trainings are forgotten. */
@@ -107,6 +102,7 @@ class ContentsReader {
       contributions,
       ...(isCut && { firstWholeRound: (trainings[0]?.round ?? 0) + 1 }),
       caveats: [
+        ...(vector.hiddenRound >= 0 ? [caveats.ownJob] : []),
         ...(!vector.isExact && hasSeen.robustRule ? [caveats.robust] : []),
         ...((!vector.isExact || vector.isForged) && this.#hasForgeries ? [caveats.forged] : []),
         ...(isCut ? [caveats.cut] : []),
@@ -128,8 +124,8 @@ class ContentsReader {
 
   /** What the factor of a learner's trainings in one round does not show; empty if they are as usual. */
   #remark(trainings: readonly Training[], countedIn: ReadonlyMap<number, number>): string {
-    const remarks = trainings.flatMap(({ id, round, base }) => {
-      const model = this.#judge.combinations.find(base);
+    const remarks = trainings.flatMap(({ id, round, bases }) => {
+      const model = bases.length === 1 ? this.#judge.combinations.find(bases[0]) : undefined;
       const origin = model?.role === '' ? 'the first weights' : `the model of round ${model?.round}`;
       const counted = countedIn.get(id) ?? round;
       return [
@@ -170,10 +166,14 @@ function watchCounterpart(reader: ContentsReader, { node, round }: Subject, mode
   };
 }
 
-/** Keeps the model of the first violation of each law and role. Laws that are judged at the end get the last model. */
-export function watchContents(protocol: LawfulProtocol, setting: LawSetting): ContentsWatch {
+/** Keeps the model of the first violation of each law that fails the run. Laws that are judged at the end get the last model. */
+export function watchContents(
+  protocol: LawfulProtocol,
+  setting: LawSetting,
+  listFailingRoles: (law: LawId) => readonly string[],
+): ContentsWatch {
   const reader = new ContentsReader(protocol, setting);
-  const broken = new Map<string, { violation: string; subject: Subject; contents: ModelContents }>();
+  const broken = new Map<string, { subject: Subject; contents: ModelContents }>();
   let lastDelivery: Subject | undefined;
   let isOfServer = false;
   return {
@@ -186,12 +186,12 @@ export function watchContents(protocol: LawfulProtocol, setting: LawSetting): Co
         isOfServer = observation.role !== protocol.learners;
       }
       for (const { law, role, violation } of checks) {
-        if (violation === undefined || broken.has(`${law} ${role}`)) continue;
-        broken.set(`${law} ${role}`, { violation, subject, contents: reader.read(subject) });
+        if (violation === undefined || broken.has(nameLaw(law)) || !listFailingRoles(law).includes(role)) continue;
+        broken.set(nameLaw(law), { subject, contents: reader.read(subject) });
       }
     },
-    findModel(message) {
-      const first = [...broken.values()].find(({ violation }) => message.startsWith(`${violation}.`));
+    findModel(law) {
+      const first = broken.get(law);
       const subject = first?.subject ?? lastDelivery;
       if (subject === undefined) return undefined;
       const contents = first?.contents ?? reader.read(subject);

@@ -10,17 +10,9 @@ import {
   type Property,
   type PropertyOutcome,
 } from '../../../../kernel/properties.ts';
-import {
-  isLearnedLaw,
-  lawIds,
-  lawsOfModels,
-  nameLaw,
-  zeroWeightsReason,
-  type LawCheck,
-  type LawId,
-  type LawsInForce,
-} from './catalogue.ts';
+import { isLearnedLaw, lawIds, lawOf, nameLaw, type LawCheck, type LawId, type LawsInForce } from './catalogue.ts';
 import { watchContents } from './contents.ts';
+import { judgeHabits } from './habits.ts';
 import { judgedKinds, LawJudge, type LawfulProtocol } from './judge.ts';
 import { learnLaws } from './learning.ts';
 
@@ -40,12 +32,14 @@ function findFailingRoles(id: LawId, protocol: LawfulProtocol, setting: LawSetti
   const laws = readLaws(setting);
   if (laws === 'off' || isWaived(id, protocol)) return [];
   if (!isLearnedLaw(id)) return protocol[id] === undefined ? [] : [...setting.honestNodes.keys()];
-  return Object.keys(laws).filter((role) => laws[role]!.includes(id));
+  return Object.keys(laws).filter((role) => laws[role]!.some((entry) => lawOf(entry) === id));
 }
 
-function describeRemedy(id: LawId, protocol: LawfulProtocol, { stated }: LawSetting): string {
+function describeRemedy(check: LawCheck, protocol: LawfulProtocol, { stated }: LawSetting): string {
+  const { law: id, waiver = id, isUnjudged } = check;
+  if (isUnjudged === true) return `Remove ${id} from learning(…), or combine the updates by the jobs merge and sum`;
   if (stated.has(nameLaw(id))) return 'The scenario states this law under expect';
-  if (isLearnedLaw(id)) return `If you intend that, give learning(…) the part waives: ['${id}']`;
+  if (isLearnedLaw(id)) return `If you intend that, give learning(…) the part waives: ['${waiver}']`;
   if (protocol[id] !== undefined) return `That is not what learning(…) declares as ${id}`;
   return "Declare in learning(…) what you intend: staleness: 'none', or staleness: { rounds: N }";
 }
@@ -66,16 +60,22 @@ function toViolation(check: LawCheck, observation: Observation, remedy: string):
 /** The judge of one run, which all of its laws share. Each of them is given the same observation in turn. */
 class SharedJudge {
   readonly #judge: LawJudge;
+  readonly #judgeHabits: () => readonly LawCheck[];
   #latest: Observation | undefined;
   #checks: readonly LawCheck[] = [];
 
-  constructor(judge: LawJudge) {
-    this.#judge = judge;
+  constructor(protocol: LawfulProtocol, setting: LawSetting) {
+    const laws = readLaws(setting);
+    this.#judge = new LawJudge(protocol, setting);
+    this.#judgeHabits = () => judgeHabits(this.#judge.readWiring(), laws === 'off' ? {} : laws, protocol.waives ?? []);
   }
 
   check(observation: Observation): readonly LawCheck[] {
-    if (observation !== this.#latest) this.#checks = this.#judge.observe(observation);
+    if (observation === this.#latest) return this.#checks;
     this.#latest = observation;
+    this.#checks = this.#judge.observe(observation);
+    const isEnd = observation.kind === 'world-run-ended' && observation.data['complete'] === true;
+    if (isEnd) this.#checks = [...this.#checks, ...this.#judgeHabits()];
     return this.#checks;
   }
 }
@@ -86,29 +86,26 @@ function listProperties(protocol: LawfulProtocol, setting: LawSetting): Property
   const start = (id: LawId): Value => {
     if (current.started.has(id)) current = { judge: undefined, started: new Set() };
     current.started.add(id);
-    return (current.judge ??= new SharedJudge(new LawJudge(protocol, setting))) as unknown as Value;
+    return (current.judge ??= new SharedJudge(protocol, setting)) as unknown as Value;
   };
 
   return lawIds.flatMap((id): Property[] => {
     const roles = findFailingRoles(id, protocol, setting);
+    // A role may have habits of a law for its own jobs, although its merges and sums break that law without faults.
+    const laws = readLaws(setting);
+    const holdsPlainly = (role: string): boolean =>
+      !isLearnedLaw(id) || setting.stated.has(nameLaw(id)) || (laws !== 'off' && laws[role]!.includes(id));
     const observe = (state: Value, observation: Observation): PropertyOutcome => {
       const checks = (state as unknown as SharedJudge).check(observation);
-      const isOwn = ({ law, role }: LawCheck): boolean => law === id && roles.includes(role);
+      const isOwn = ({ law, role, waiver }: LawCheck): boolean =>
+        law === id && roles.includes(role) && (waiver !== undefined || holdsPlainly(role));
       const broken = checks.find((check) => check.violation !== undefined && isOwn(check));
-      if (broken !== undefined) return toViolation(broken, observation, describeRemedy(id, protocol, setting));
+      if (broken !== undefined) return toViolation(broken, observation, describeRemedy(broken, protocol, setting));
       return checks.some(isOwn) ? satisfied : irrelevant;
     };
     const common = { kind: 'always', watches: judgedKinds, hearsAdversaries: true } as const;
     return roles.length === 0 ? [] : [{ ...common, name: nameLaw(id), start: () => start(id), observe }];
   });
-}
-
-/** Names the laws that the user has asked for and that first weights of zeros keep from being judged. */
-function describeLawsOfModels(protocol: LawfulProtocol, setting: LawSetting): string | undefined {
-  const unjudged = [...lawsOfModels].filter((id) => findFailingRoles(id, protocol, setting).length > 0);
-  return unjudged.length === 0
-    ? undefined
-    : `this run has not judged ${unjudged.join(', ')}, because ${zeroWeightsReason}`;
 }
 
 function watchLaws(protocol: LawfulProtocol, setting: LawSetting): LawWatch | undefined {
@@ -119,9 +116,9 @@ function watchLaws(protocol: LawfulProtocol, setting: LawSetting): LawWatch | un
 
   const isWarned = ({ law, role }: LawCheck): boolean =>
     alwaysWarned.has(law) && !isWaived(law, protocol) && !findFailingRoles(law, protocol, setting).includes(role);
-  const toWarning = ({ law, violation }: LawCheck): LawWarning => ({
-    name: nameLaw(law),
-    because: `${violation}. ${describeRemedy(law, protocol, setting)}`,
+  const toWarning = (check: LawCheck): LawWarning => ({
+    name: nameLaw(check.law),
+    because: `${check.violation}. ${describeRemedy(check, protocol, setting)}`,
   });
   return {
     observe(observation) {
@@ -134,7 +131,6 @@ function watchLaws(protocol: LawfulProtocol, setting: LawSetting): LawWatch | un
     // An asynchronous learner may rightly train twice from one model, so `repeat` does not warn there.
     listWarnings: () =>
       [...firstViolations.values()].filter((check) => check.law !== 'repeat' || !isAsynchronous).map(toWarning),
-    describeUnjudged: () => (judge.hasSeen.ambiguousVector ? describeLawsOfModels(protocol, setting) : undefined),
   };
 }
 
@@ -148,7 +144,7 @@ export function makeLaws(protocol: LawfulProtocol): ProtocolLaws {
     watches: judgedKinds,
     listProperties: (setting) => listProperties(protocol, setting),
     watch: (setting) => watchLaws(protocol, setting),
-    watchContents: (setting) => watchContents(protocol, setting),
+    watchContents: (setting) => watchContents(protocol, setting, (id) => findFailingRoles(id, protocol, setting)),
     learn: (runs, setting) => learnLaws(runs, protocol, setting),
   };
 }

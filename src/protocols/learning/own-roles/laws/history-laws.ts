@@ -4,15 +4,9 @@
  */
 import type { NodeId } from '../../../../kernel/ids.ts';
 import type { Observation } from '../../../../kernel/properties.ts';
+import { tolerance } from '../value-choice.ts';
 import { checkLaw, type LawCheck } from './catalogue.ts';
-import {
-  describeTraining,
-  factorOf,
-  tolerance,
-  type Combinations,
-  type KnownVector,
-  type Training,
-} from './combinations.ts';
+import { describeTraining, factorOf, type Combinations, type KnownVector, type Training } from './combinations.ts';
 
 /** A model that an honest node has delivered, or from which it has trained. */
 export interface UsedModel {
@@ -38,8 +32,8 @@ const historyMax = 64;
 /** A training with a smaller factor may be lost to rounding, as when gossip has diluted it. */
 const realFactorMin = 1e-4;
 
-/** An earlier delivery. It holds only its model's name, so that the model can be forgotten. */
-type PastDelivery = { readonly model: string; readonly observation: Observation };
+/** An earlier delivery. It holds only its model's id, so that the model can be forgotten. */
+type PastDelivery = { readonly model: number; readonly observation: Observation };
 
 /** What one node has delivered. */
 class NodeHistory {
@@ -98,7 +92,7 @@ export class HistoryLaws {
       deliveries
         .get(name)
         ?.get(round)
-        ?.some((earlier) => earlier.model === model.name) ?? false;
+        ?.some((earlier) => earlier.model === model.id) ?? false;
     if (isRepeat) incarnations.set(name, incarnation);
     return isRepeat;
   }
@@ -130,7 +124,7 @@ export class HistoryLaws {
     const { deliveries } = this.#findHistory(node);
     const byRound = deliveries.get(name) ?? new Map<number, PastDelivery[]>();
     const otherDeliveries = (byRound.get(round) ?? []).slice(1 - historyMax);
-    deliveries.set(name, byRound.set(round, [...otherDeliveries, { model: model.name, observation }]));
+    deliveries.set(name, byRound.set(round, [...otherDeliveries, { model: model.id, observation }]));
     keepLatest(byRound);
     keepLatest(deliveries);
 
@@ -161,7 +155,7 @@ export class HistoryLaws {
     // A node may amend the model of a round, but a training from that model belongs to the next round.
     const isTrainedOn = this.#combinations
       .listTrainings(model, predecessor)
-      .some(({ base }) => base === predecessor.name);
+      .some(({ bases }) => bases.includes(predecessor.id));
     const isForward = isTrainedOn ? predecessorRound < round : predecessorRound <= round;
     const what = predecessor === model ? 'its model' : 'a model that goes on from that';
     const sentence = `${node} delivers ${what} of round ${predecessorRound} as round ${round}`;
@@ -171,7 +165,7 @@ export class HistoryLaws {
   /** The vectors of other nodes in the history of a model, back to `end`. */
   #listForeign({ node, model }: UsedModel, end: KnownVector | undefined): KnownVector[] {
     const history = this.#combinations.listHistory(model, (vector) => vector === end);
-    return history.filter((vector) => vector !== end && vector.role !== '' && !vector.makers.has(node));
+    return history.filter((vector) => vector !== end && vector.role !== '' && vector.node !== node);
   }
 
   /**

@@ -4,15 +4,15 @@ import type { Observation } from '../../../../kernel/properties.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import {
   declaredLawIds,
-  lawsOfModels,
+  lawsOfHabits,
   learnedLawIds,
   learnedLaws,
-  zeroWeightsReason,
   type Declarations,
   type LawCheck,
   type LawId,
   type LearnedLawId,
 } from './catalogue.ts';
+import { learnHabits, type Habit } from './habits.ts';
 import { LawJudge, type LawfulProtocol } from './judge.ts';
 
 /** A law is learned only from at least this many checks. */
@@ -21,7 +21,7 @@ const checksMin = 4;
 const rareShare = 0.2;
 
 /** These laws would take the equal or old updates of an asynchronous protocol for bugs. */
-const synchronousLaws: ReadonlySet<LawId> = new Set(['repeat', 'base']);
+const synchronousLaws: ReadonlySet<LawId> = new Set(['repeat', 'base', 'single', 'ahead']);
 
 /** Why a law is off although no step has broken it. */
 const missingHabits: Partial<Record<LawId, string>> = {
@@ -59,29 +59,20 @@ function listRoles(id: LearnedLawId, { checks }: Lessons): string[] {
   return [...byRole].filter(([, ofRole]) => ofRole.length >= least && allSupportLaw(ofRole)).map(([role]) => role);
 }
 
-function explainUnknownVectors({ judges }: Lessons): string | undefined {
-  if (!judges.some(({ hasSeen }) => hasSeen.unknownVector)) return undefined;
-  const jobs = [...new Set(judges.flatMap(({ ownJobs }) => [...ownJobs]))];
-  const source =
-    jobs.length === 0 ? 'a task of your own' : `your own ${jobs.length === 1 ? 'job' : 'jobs'} ${jobs.join(', ')}`;
-  return `Orrery cannot follow the arithmetic of ${source}`;
+function findObstacle(id: LawId, { judges }: Lessons): string | undefined {
+  return judges.map((judge) => judge.findObstacle(id)).find((obstacle) => obstacle !== undefined);
 }
 
-function explainAmbiguousVectors(id: LawId, { judges }: Lessons): string | undefined {
-  if (!lawsOfModels.has(id) || !judges.some(({ hasSeen }) => hasSeen.ambiguousVector)) return undefined;
-  return zeroWeightsReason;
-}
+const isAsynchronous = ({ checks }: Lessons): boolean => !allSupportLaw(checks.get('staleness'));
 
 function explainOff(id: LearnedLawId, lessons: Lessons): string {
   const checks = lessons.checks.get(id) ?? [];
-  if (synchronousLaws.has(id) && !allSupportLaw(lessons.checks.get('staleness'))) {
-    return 'updates are stale without faults';
-  }
+  if (synchronousLaws.has(id) && isAsynchronous(lessons)) return 'updates are stale without faults';
+  const obstacle = lawsOfHabits.includes(id) ? undefined : findObstacle(id, lessons);
+  if (obstacle !== undefined) return obstacle;
   if (allSupportLaw(checks)) {
-    const isOfVectors = id !== 'turns' && id !== 'everyone';
     const hasNoFactors = (id === 'rate' || id === 'steady') && lessons.judges.some(({ hasSeen }) => hasSeen.robustRule);
-    const ruleReason = hasNoFactors ? 'a robust rule has no exact factors' : undefined;
-    return (isOfVectors ? explainUnknownVectors(lessons) : undefined) ?? ruleReason ?? learnedLaws[id].unexercised;
+    return hasNoFactors ? 'a robust rule has no exact factors' : learnedLaws[id].unexercised;
   }
 
   const broken = checks.filter(({ violation }) => violation !== undefined);
@@ -101,7 +92,7 @@ function suggestDeclarations(runs: Runs, protocol: LawfulProtocol, setting: LawS
   const ages = lessons.checks.get('staleness');
   // Between peers, a missing neighbour changes all weights, so only a server's can be declared.
   const hasServer = lessons.judges.every(
-    ({ hasSeen }) => hasSeen.modelOfServer && !hasSeen.robustRule && !hasSeen.ambiguousVector,
+    ({ hasSeen }) => hasSeen.modelOfServer && !hasSeen.robustRule && !hasSeen.ownMix,
   );
   const weighs = protocol.weighs === undefined && hasServer ? (['rows', 'equally'] as const).find(agrees) : undefined;
   return [
@@ -113,32 +104,31 @@ function suggestDeclarations(runs: Runs, protocol: LawfulProtocol, setting: LawS
   ];
 }
 
-/** Why a declared law cannot be judged in this scenario; undefined if it can. */
-function explainIdleDeclaration(id: LawId, lessons: Lessons): string | undefined {
-  const isRobust = id !== 'staleness' && lessons.judges.some(({ hasSeen }) => hasSeen.robustRule);
-  if (isRobust) return 'a robust rule has no exact factors';
-  return lessons.checks.has(id) ? undefined : explainUnknownVectors(lessons);
+/** The habits of wiring. An asynchronous learner may work on one round again, but its server does not. */
+function listHabits(protocol: LawfulProtocol, lessons: Lessons): Habit[] {
+  const wirings = lessons.judges.map((judge) => judge.readWiring());
+  const mayRepeat = ({ law, role }: Habit): boolean => synchronousLaws.has(law) && role === protocol.learners;
+  return learnHabits(wirings, protocol.waives ?? []).filter((habit) => !(mayRepeat(habit) && isAsynchronous(lessons)));
 }
 
 /** Decides which laws hold a protocol from now on. */
 export function learnLaws(runs: Runs, protocol: LawfulProtocol, setting: LawSetting): LearnedLaws {
   const lessons = judgeRuns(runs, protocol, setting);
-  const byRole = new Map<string, LawId[]>();
+  const habits = listHabits(protocol, lessons);
+  const byRole = new Map<string, string[]>();
   const inForce: LawId[] = [];
   const off: (readonly [reason: string, id: LawId])[] = [];
   for (const id of learnedLawIds) {
     const isWaived = protocol.waives?.includes(id) === true;
-    const obstacle = isWaived ? 'learning(…) has a waiver' : explainAmbiguousVectors(id, lessons);
-    const roles = obstacle === undefined ? listRoles(id, lessons) : [];
-    for (const role of roles) byRole.set(role, [...(byRole.get(role) ?? []), id]);
-    if (roles.length > 0) inForce.push(id);
-    else off.push([obstacle ?? explainOff(id, lessons), id]);
+    const entries = [
+      ...(isWaived ? [] : listRoles(id, lessons)).map((role) => [role, id] as const),
+      ...habits.filter(({ law }) => law === id).map(({ role, text }) => [role, JSON.stringify(text)] as const),
+    ];
+    for (const [role, entry] of entries) byRole.set(role, [...(byRole.get(role) ?? []), entry]);
+    if (entries.length > 0) inForce.push(id);
+    else off.push([isWaived ? 'learning(…) has a waiver' : explainOff(id, lessons), id]);
   }
-  for (const id of declaredLawIds.filter((one) => protocol[one] !== undefined)) {
-    const reason = explainAmbiguousVectors(id, lessons) ?? explainIdleDeclaration(id, lessons);
-    if (reason === undefined) inForce.push(id);
-    else off.push([reason, id]);
-  }
+  inForce.push(...declaredLawIds.filter((id) => protocol[id] !== undefined));
 
   const reasons = Map.groupBy(off, ([reason]) => reason);
   const suggested = suggestDeclarations(runs, protocol, setting, lessons);

@@ -3,8 +3,9 @@
  * trainings weigh, and whether the step still uses the state of its optimiser.
  */
 import type { NodeId } from '../../../../kernel/ids.ts';
+import { tolerance } from '../value-choice.ts';
 import { checkLaw, type Declarations, type LawCheck } from './catalogue.ts';
-import { factorOf, tolerance, type Combinations, type KnownVector, type Training } from './combinations.ts';
+import { factorOf, type Combinations, type KnownVector, type Training } from './combinations.ts';
 import type { Delivery } from './history-laws.ts';
 
 /** What a step has added. */
@@ -12,7 +13,7 @@ interface Step {
   readonly round: number;
   /** The trainings that the previous model lacked. */
   readonly trainings: readonly Training[];
-  /** Present if all factors are exact, and no learner has more than one training of the step's own round. */
+  /** Present if no own job hides the factors, and no learner has more than one training of the step's own round. */
   readonly weights: Weights | undefined;
   /** The total weight of the latest step so far that has counted every learner. */
   readonly fullTotal: { readonly round: number; readonly total: number } | undefined;
@@ -112,8 +113,7 @@ export class StepLaws {
 
   /** Judges a vector that a node has computed by `sum` and given to another node, such as a corrected update. */
   judgeSentSum(vector: KnownVector): LawCheck[] {
-    const [[node, incarnation]] = vector.makers as unknown as [[NodeId, number]];
-    const { role, round, usesState } = vector;
+    const { node, incarnation, role, round, usesState } = vector;
     const previousUse = this.#stateUses.get(node);
     if (previousUse !== undefined && round <= previousUse.round) return [];
     this.#stateUses.set(node, { round, incarnation, uses: usesState ? (previousUse?.uses ?? 0) + 1 : 0 });
@@ -139,14 +139,14 @@ export class StepLaws {
     this.#steps.set(model, { round, trainings, weights, fullTotal, fullest });
 
     const checks = [
-      ...checkSteady(delivery, weights, previousStep?.fullest),
+      ...(model.isExact ? checkSteady(delivery, weights, previousStep?.fullest) : []),
       ...this.#checkState(delivery, before),
       ...this.#checkWeighs(delivery, trainings),
     ];
     if (weights !== undefined && previousStep !== undefined) {
       checks.push(...this.#checkMissing(delivery, weights, previousStep));
     }
-    if (isFull && previousStep?.fullTotal !== undefined) {
+    if (isFull && model.isExact && previousStep?.fullTotal !== undefined) {
       const { total, round: lastRound } = previousStep.fullTotal;
       const hasRisen = weights.total > total && !isClose(weights.total, total);
       const totals = `${format(weights.total)} together, and those of round ${lastRound} only ${format(total)}`;
@@ -163,7 +163,7 @@ export class StepLaws {
     const roundTrainings = trainings.filter((training) => training.round === round);
     const byLearner = new Map(roundTrainings.map(({ learner, id }) => [learner, factorOf(model, id)]));
     const isCut = this.#combinations.horizon > 0 && trainings[0]!.id === this.#combinations.horizon;
-    if (!model.isExact || isCut || roundTrainings.length === 0 || byLearner.size < roundTrainings.length) {
+    if (model.hiddenRound >= round || isCut || roundTrainings.length === 0 || byLearner.size < roundTrainings.length) {
       return undefined;
     }
     // A step with stale updates is not weighed, because they take some of the weight. The earlier rounds of a step that
@@ -191,7 +191,10 @@ export class StepLaws {
   /** With momentum, a step changes the factors that the previous step has given, and uses a vector that was kept. */
   #checkState({ node, role, round, model }: Delivery, before: KnownVector): LawCheck[] {
     const previousStep = this.#steps.get(before);
-    const [incarnation, earlierIncarnation] = [model, before].map(({ makers }) => makers.get(node));
+    const [incarnation, earlierIncarnation] = [model, before].map((one) =>
+      one.node === node ? one.incarnation : undefined,
+    );
+    if (model.hiddenRound >= 0) return [];
     if (previousStep === undefined || incarnation === undefined || earlierIncarnation === undefined) return [];
 
     const hasMoved = previousStep.trainings.some(({ id }) => !isClose(factorOf(model, id), factorOf(before, id)));
@@ -205,8 +208,8 @@ export class StepLaws {
   #checkWeighs({ role, round, model }: Delivery, trainings: readonly Training[]): LawCheck[] {
     const { weighs } = this.#declarations;
     const newestRound = trainings.reduce((highest, training) => Math.max(highest, training.round), 0);
-    const roundTrainings = trainings.filter((training) => training.round === newestRound);
-    if (weighs === undefined || !model.isExact || roundTrainings.length < 2) return [];
+    const roundTrainings = trainings.filter(({ round: own, observation }) => own === newestRound && observation.honest);
+    if (weighs === undefined || model.hiddenRound >= newestRound || roundTrainings.length < 2) return [];
 
     const weigh = ({ id, rows }: Training): number => factorOf(model, id) / (weighs === 'rows' ? rows : 1);
     const sorted = roundTrainings.toSorted((a, b) => weigh(a) - weigh(b));
@@ -222,11 +225,14 @@ export class StepLaws {
    * Compares two steps with different learners. Renormalising keeps the total weight, and counting as zero keeps the
    * weight of each learner. A step that does neither has a different rate, and is not judged.
    */
-  #checkMissing({ role, round }: Delivery, weights: Weights, previousStep: Step): LawCheck[] {
+  #checkMissing({ role, round, model }: Delivery, weights: Weights, previousStep: Step): LawCheck[] {
     const { missing } = this.#declarations;
     const previousWeights = previousStep.weights;
     const learnerRatio = previousWeights && findLearnerRatio(weights, previousWeights);
     if (missing === undefined || previousWeights?.isRegular !== true || learnerRatio === undefined) return [];
+
+    // A robust rule, or an attacker's claim of rows, moves weight among the learners although nobody is missing.
+    if (!model.isExact && weights.byLearner.size === previousWeights.byLearner.size) return [];
 
     const isKept = (ratio: number): boolean => isClose(ratio, previousWeights.decay!);
     const keepsTotal = isKept(weights.total / previousWeights.total);

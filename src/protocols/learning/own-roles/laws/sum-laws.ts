@@ -4,16 +4,10 @@
  */
 import type { NodeId } from '../../../../kernel/ids.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
+import { isModel, tolerance } from '../value-choice.ts';
 import { checkLaw, type Declarations, type LawCheck } from './catalogue.ts';
-import {
-  describeTraining,
-  holds,
-  isModel,
-  tolerance,
-  type Combinations,
-  type KnownVector,
-  type Training,
-} from './combinations.ts';
+import { describeTraining, holds, type Combinations, type KnownVector, type Training } from './combinations.ts';
+import { isKeptByMaker } from './wiring.ts';
 
 /** What a learner or another node has given to a sum: an update, an aggregate of updates, or a trained model. */
 export interface Contribution {
@@ -73,6 +67,11 @@ export class SumLaws {
     return checks;
   }
 
+  /** Judges only the ages in an own job. The laws of wiring judge how often its inputs count. */
+  judgeAges(sum: JudgedSum): LawCheck[] {
+    return this.#checkAges(sum, this.#measureAges(sum));
+  }
+
   /** The latest training in a contribution, by which a sentence names it. */
   #findLatest(vector: KnownVector): Training | undefined {
     return this.#combinations.listTrainings(vector).at(-1);
@@ -80,19 +79,18 @@ export class SumLaws {
 
   #describe(vector: KnownVector, round: number): string {
     const training = this.#findLatest(vector);
-    const [maker] = vector.makers.keys();
     const roundSuffix = vector.round === round ? '' : ` for round ${vector.round}`;
     if (training !== undefined && isUpdate(vector)) return `the update of ${training.learner}${roundSuffix}`;
-    return `the ${isModel(vector) ? 'model' : 'update'} of ${maker}${roundSuffix}`;
+    return `the ${isModel(vector) && vector.value.terms !== undefined ? 'model' : 'update'} of ${vector.node}${roundSuffix}`;
   }
 
   /**
-   * An asynchronous learner may rightly train twice from one model, which gives equal bytes. So `once` allows as many
-   * uses as there were jobs, and only `repeat` allows one for each node and round.
+   * An asynchronous learner may rightly train twice from one model, which is the same job. So `once` allows as many
+   * uses as there were repeats of the job, and only `repeat` allows a single one.
    */
   #checkOnce({ role, round, contributions, isLearner }: JudgedSum, aged: readonly Aged[]): LawCheck[] {
     // Two peers may pass on the same model, whereas an update counts twice by whichever ways it has come.
-    const groups = Map.groupBy(contributions, ({ vector, from }) => `${vector.name} ${isModel(vector) ? from : ''}`);
+    const groups = Map.groupBy(contributions, ({ vector, from }) => `${vector.id} ${isModel(vector) ? from : ''}`);
     const check = (law: 'once' | 'repeat', countAllowed: (vector: KnownVector) => number): LawCheck => {
       const group = [...groups.values()].find((same) => same.length > countAllowed(same[0]!.vector));
       if (group === undefined) return checkLaw(law, role, undefined);
@@ -101,28 +99,29 @@ export class SumLaws {
       const sentence = `round ${round} counts ${this.#describe(vector, round)} ${times}`;
       return checkLaw(law, role, sentence, this.#findLatest(vector)?.observation);
     };
-    const once = check('once', ({ timesMade }) => timesMade);
+    const once = check('once', ({ value }) => value.job.times);
     if (!once.supportsLaw) return [once];
 
     const shared = isLearner ? undefined : findSharedTraining(aged);
     const sentence = shared && `round ${round} counts ${describeTraining(shared)} twice, by way of two nodes`;
-    return [checkLaw('once', role, sentence, shared?.observation), check('repeat', ({ origins }) => origins.size)];
+    return [checkLaw('once', role, sentence, shared?.observation), check('repeat', () => 1)];
   }
 
   #checkSpent(sum: JudgedSum): LawCheck[] {
     const { role, round, contributions, holders } = sum;
     if (holders.length === 0 || this.#waivesSpent) return [];
-    // Bytes that several nodes or rounds have made may be a new update. If one node has made them twice, that is `repeat`.
-    const spent = contributions.find(({ vector }) => vector.origins.size === 1 && this.#isSpent(vector, sum))?.vector;
+    const spent = contributions.find(({ vector }) => this.#isSpent(vector, sum))?.vector;
     if (spent === undefined) return [checkLaw('spent', role, undefined)];
     const sentence = `round ${round} adds ${this.#describe(spent, round)} to weights that hold it already`;
-    return [checkLaw(spent.timesMade === 1 ? 'spent' : 'repeat', role, sentence, this.#findLatest(spent)?.observation)];
+    return [
+      checkLaw(spent.value.job.times === 1 ? 'spent' : 'repeat', role, sentence, this.#findLatest(spent)?.observation),
+    ];
   }
 
   /** A model or an aggregate may also have come by way of other nodes, so it is spent only where it was counted. */
   #isSpent(vector: KnownVector, { node, holders, isLearner }: JudgedSum): boolean {
-    // A peer that accepts stale models may mix a neighbour's last one again. The law `staleness` bounds that.
-    if (isLearner && isModel(vector) && typeof this.#staleness === 'object' && this.#staleness.rounds > 0) return false;
+    // A peer may mix a silent neighbour's last model again, which counts nothing twice. The law `staleness` bounds that.
+    if (isLearner && isModel(vector) && (vector.value.terms !== undefined || isKeptByMaker(vector.value))) return false;
     if (!isUpdate(vector) && this.#counters.get(vector)?.has(node) !== true) return false;
     const trainings = this.#combinations.listTrainings(vector);
     return trainings.length > 0 && holders.some((holder) => trainings.every(({ id }) => holds(holder, id)));
@@ -134,21 +133,23 @@ export class SumLaws {
    */
   #measureAges({ round, contributions, target }: JudgedSum): Aged[] {
     if (target === undefined) return [];
-    const distances = new Map<string, number>();
+    const distances = new Map<number, number>();
     const laterRounds = new Set<number>();
     for (const vector of this.#combinations.listHistory(target)) {
-      distances.set(vector.name, laterRounds.size);
+      distances.set(vector.id, laterRounds.size);
       if (vector.round < round) laterRounds.add(vector.round);
     }
 
+    const listDistances = ({ bases }: Training): number[] => bases.flatMap((base) => distances.get(base) ?? []);
+    const ageOf = (training: Training): number => {
+      const known = listDistances(training);
+      return known.length > 0 ? Math.min(...known) : Math.max(0, round - training.round);
+    };
     return contributions.flatMap((contribution) => {
-      // If several learners have made the same update, such as zeros, its bytes do not say from which model it comes.
-      if (isUpdate(contribution.vector) && contribution.vector.makers.size > 1) return [];
       const trainings = this.#combinations.listTrainings(contribution.vector, target);
       if (trainings.length === 0) return [];
-      const ageOf = (training: Training): number => distances.get(training.base) ?? Math.max(0, round - training.round);
       const age = trainings.reduce((least, training) => Math.min(least, ageOf(training)), Infinity);
-      return [{ ...contribution, trainings, age, isBehind: trainings.some(({ base }) => distances.has(base)) }];
+      return [{ ...contribution, trainings, age, isBehind: trainings.some((one) => listDistances(one).length > 0) }];
     });
   }
 
@@ -176,7 +177,7 @@ export class SumLaws {
 function findSharedTraining(aged: readonly Aged[]): Training | undefined {
   const carriers = new Map<number, KnownVector>();
   for (const { vector, trainings } of aged) {
-    if (vector.job === 'train' || vector.job === 'fit') continue;
+    if (vector.job === 'train' || vector.job === 'fit' || vector.value.terms === undefined) continue;
     const newest = findNewestRound(trainings);
     for (const training of trainings.filter(({ round }) => round === newest)) {
       if ((carriers.get(training.id) ?? vector) !== vector) return training;

@@ -7,7 +7,7 @@ import {
   trainingsMax,
 } from '../../../../../src/protocols/learning/own-roles/laws/combinations.ts';
 
-const first = { ...nothing, start: 1 };
+const first = nothing;
 
 test('a difference of two models has only the trainings between them', () => {
   const combinations = new Combinations();
@@ -24,7 +24,7 @@ test('a difference of two models has only the trainings between them', () => {
     [after, 2],
     [before, -2],
   ]);
-  expect([change.start, factorOf(change, 0), factorOf(change, 1)]).toEqual([0, 0, 1]);
+  expect([factorOf(change, 0), factorOf(change, 1)]).toEqual([0, 1]);
   expect(combinations.listTrainings(change)).toMatchObject([{ round: 2 }]);
   expect(combinations.listTrainings(after, change)).toMatchObject([{ round: 1 }]);
 });
@@ -32,20 +32,18 @@ test('a difference of two models has only the trainings between them', () => {
 test('a long training keeps only its latest trainings and vectors, and the vectors that it still uses', () => {
   const combinations = new Combinations();
   let model = first;
-  combinations.add({ ...first, name: 'first' });
+  combinations.add({ ...first, id: 0 });
   for (let round = 1; round <= 4 * trainingsMax; round += 1) {
     model = combinations.combine([
       [model, 1],
       [combinations.addTraining({ round }), round],
     ]);
-    combinations.add({ ...model, name: `model ${round}` });
-    combinations.use('first');
+    combinations.add({ ...model, id: round });
+    combinations.use({ id: 0 });
   }
   expect(model.factors).toHaveLength(trainingsMax);
   expect(combinations.listTrainings(model).map(({ id, round }) => factorOf(model, id) - round)).toEqual(
     Array(trainingsMax).fill(0),
   );
-  expect(
-    ['first', 'model 1', `model ${4 * trainingsMax - 100}`].map((name) => combinations.find(name) !== undefined),
-  ).toEqual([true, false, true]);
+  expect([0, 1, 4 * trainingsMax - 100].map((id) => combinations.find(id) !== undefined)).toEqual([true, false, true]);
 });

@@ -28,13 +28,14 @@ describe('staleness', () => {
     expect(undiscounted).toMatch(/old, as much as a fresher one$/u);
   });
 
-  test("a peer may mix a neighbour's last model again only if it declares so", async () => {
+  test("a peer may mix a neighbour's last model again, unless it declares that none is stale", async () => {
     const words = { faults: [{ ...faults.deviceRestart[0], restart: '600ms' }] };
     const judgePeers = async (declared) => listSentences(await runWithLaws(makePeers(['mixesLast'], declared), words));
-    expect(await judgePeers({})).toEqual([
-      expect.stringMatching(/adds the model of device-00 for round 6 to weights that/u),
-    ]);
+    expect(await judgePeers({})).toEqual([]);
     expect(await judgePeers({ staleness: { rounds: 1 } })).toEqual([]);
+    expect(await judgePeers({ staleness: 'none' })).toEqual([
+      expect.stringMatching(/counts the model of device-00 .+ 1 round old$/u),
+    ]);
   });
 
   test('a run warns of stale updates only while nothing is declared', async () => {

@@ -2,6 +2,7 @@
 import { assertScenario, searchScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../../support/temporary-folder.ts';
+import { makeElastic } from './elastic.ts';
 import { makeBuffered, makePeers } from './others.ts';
 import { folder, makeScenario } from './runs.ts';
 import { makeStar } from './star.ts';
@@ -39,6 +40,11 @@ test.each([
 test('asynchronous updates and peers are clean', async () => {
   expect(await search(makeBuffered())).toBe('clean');
   expect(await search(makePeers())).toBe('clean');
+  expect(await search(makePeers(['mixesLast']))).toBe('clean');
+});
+
+test.each([[[]], [['acceptsLate']]])('own jobs with the habits %j are clean', async (habits) => {
+  expect(await search(makeElastic(habits))).toBe('clean');
 });
 
 test.each([

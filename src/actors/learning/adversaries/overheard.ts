@@ -4,20 +4,20 @@
  * The attacker does not know the topology. It waits until every other node of its role has sent a message in the round,
  * to whomever. The senders to its own receiver are then the n of that merge, and the colluders among them the f.
  */
+import type { Value } from '../../../kernel/codec.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import type { Sent } from './attacked-messages.ts';
 
 /** The messages of one kind and round. A protocol without rounds has only the round 0. */
 export type MessageRound = { readonly kind: string; readonly round: number };
 
-/** One message, or the announcement of a colluder, which has no vector yet. */
+/** One message, or the announcement of a colluder, whose vector is null. */
 export type OverheardMessage = MessageRound & {
   readonly from: NodeId;
   readonly to: NodeId;
-  readonly vector: Sent | null;
+  readonly vector: Value;
 };
 
-type Vectors = Readonly<Record<NodeId, Sent | null>>;
+type Vectors = Readonly<Record<NodeId, Value>>;
 
 type HeardExchange = MessageRound & {
   /** The latest vector of each sender. */
@@ -78,7 +78,7 @@ export function listAwaitedSenders(
 
 /** What one receiver merges. Both lists are in id order, and `liars` includes the attacker. */
 export interface Inputs {
-  readonly honest: readonly { readonly from: NodeId; readonly vector: Sent }[];
+  readonly honest: readonly { readonly from: NodeId; readonly vector: Value }[];
   readonly liars: readonly NodeId[];
 }
 

@@ -1,4 +1,4 @@
-/** First weights of zeros give the first model the bytes of its update. No law may take that for a bug. */
+/** Zeros as first weights give a model the bytes of its update, and equal rows give equal updates. Laws judge as ever. */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runScenario } from 'orrery/testing';
@@ -7,7 +7,7 @@ import { nameLaw } from '../../../../../src/protocols/learning/own-roles/laws/ca
 import { orreryHere } from '../../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../../support/temporary-folder.ts';
 import { makeBuffered, makePeers } from './others.ts';
-import { faults, folder as dataFolder, listSentences, makeScenario, runPlain } from './runs.ts';
+import { faults, folder as dataFolder, listSentences, makeScenario } from './runs.ts';
 import { makeStar } from './star.ts';
 
 const start = 'zeros.safetensors';
@@ -42,28 +42,28 @@ test.each([
 });
 
 test.each([
-  ['written laws', [], { server: ['forward', 'whole', 'once'] }, {}, 'whole, forward'],
-  ['a declared law', [{ weighs: 'rows' }], undefined, {}, 'weighs'],
-  [
-    'a law under expect',
-    [],
-    undefined,
-    { expect: [{ sometimes: 'round-finished' }, { always: nameLaw('whole') }] },
-    'whole',
-  ],
-  ['only laws that it can judge', [], { server: ['once'] }, {}, undefined],
-  ['laws that are off', [{ weighs: 'rows' }], 'off', {}, undefined],
-])('a run with %s warns of exactly the laws that it has not judged', async (_, declared, laws, words, unjudged) => {
-  const run = await runFromZeros(makeStar([], ...declared), laws, words);
-  const named = (run.execution.outcome.warnings ?? []).flatMap(
-    (line) => /has not judged (.+), because the first weights are all zeros/u.exec(line)?.[1] ?? [],
-  );
-  expect(named).toEqual(unjudged === undefined ? [] : [unjudged]);
+  ['whole', makePeers(['fixedFactors']), { device: ['whole'] }, faults.lateMissedRound],
+  ['forward', makeStar(['forgetsRound']), { server: ['forward'] }, [{ ...faults.serverRestart[0], at: 'round 3' }]],
+  ['weighs', makeStar(['equalWeights'], { weighs: 'rows' }), undefined, []],
+])('the law %s finds its bug', async (law, roles, laws, faultsOfBug) => {
+  const { findings } = await runFromZeros(roles, laws, { faults: faultsOfBug });
+  expect(findings).toMatchObject([{ property: nameLaw(law) }]);
 });
 
-test('a run from random weights judges its written laws without that warning', async () => {
-  const run = await runPlain(makeStar([]), { training: { rounds: 4, laws: { server: ['whole'] } } });
-  expect(String(run.execution.outcome.warnings)).not.toContain('has not judged');
+test('learners with equal updates break no law, and one that counts twice is still found', async () => {
+  const folder = temporaryFolder();
+  const rows = Array.from({ length: 60 }, (_, row) => (row % 2 === 0 ? 'yes,ill' : 'no,well'));
+  writeFileSync(join(folder, 'rows.csv'), ['smoker,label', ...rows].join('\n'));
+  const judge = async (roles, words) => {
+    // Each of 48 devices has one row, and there are two kinds of rows.
+    const training = { rounds: 3, laws: { server: ['once', 'spent', 'repeat', 'base'] } };
+    const scenario = makeScenario(roles, { ...words, nodes: { server: 1, device: 48 }, training });
+    return listSentences(await runScenario(scenario, { folder, roles }));
+  };
+  expect(await judge(makeStar([], { staleness: 'none', weighs: 'rows' }), {})).toEqual([]);
+  expect(await judge(makeStar(['keepsByArrival']), { faults: faults.slowAnswer })).toEqual([
+    expect.stringMatching(/^round 2 counts the update of device-\d+ twice/u),
+  ]);
 });
 
 test('an update that counts twice is still found', async () => {
@@ -71,7 +71,7 @@ test('an update that counts twice is still found', async () => {
   expect(listSentences(run)).toEqual(['round 2 counts the update of device-00 twice']);
 });
 
-test('a hunt names the zeros as the reason for the laws that are off, and random weights bring them back', async () => {
+test('a hunt learns the same laws from zeros as from random weights', async () => {
   const folder = makeFolder();
   const star = new URL('star.ts', import.meta.url).href;
   const source = `import { makeStar } from '${star}';\nexport const [server, device] = makeStar(['momentum']);\n`;
@@ -86,10 +86,6 @@ test('a hunt names the zeros as the reason for the laws that are off, and random
     return stderr;
   };
 
-  expect(await hunt()).toContain(
-    'Off: base, whole, forward, state, rate, steady, because the first weights are all zeros',
-  );
-  const drawn = await hunt('--set', 'training.start=drawn');
-  expect(drawn).toMatch(/in force: .*base, whole, descent, forward, state, rate, steady/u);
-  expect(drawn).not.toContain('zeros');
+  const inForce = /in force: .*base, whole, descent, forward, state, rate, steady.*/u;
+  expect(inForce.exec(await hunt())[0]).toBe(inForce.exec(await hunt('--set', 'training.start=drawn'))[0]);
 });

@@ -1,0 +1,38 @@
+/** A value is known by its job, and the lineage of a long run stays within its bound. */
+import { expect, test } from 'vitest';
+import { Lineage } from '../../../../src/protocols/learning/own-roles/lineage.ts';
+
+function addJob(lineage, node, round, takes, gives) {
+  const note = {
+    tag: '',
+    isOwn: true,
+    settings: [],
+    takes: takes.map(([slot, bytes]) => [slot, bytes, null, {}]),
+    gives: [['result', gives]],
+  };
+  return lineage.add({ node, role: node.split('-')[0], honest: true }, { job: 'own', round, made: [] }, note);
+}
+
+test('equal results of two nodes are two values, and a repeated job is one job', () => {
+  const lineage = new Lineage(100);
+  const train = (node) => addJob(lineage, node, 1, [], 'equal');
+  const [first, second] = [train('device-00'), train('device-01')];
+  expect(train('device-00')).toBe(first);
+
+  const parts = [0, 1].map(() => ['parts[]', 'equal']);
+  const { reads } = addJob(lineage, 'server-00', 1, parts, 'sum');
+  expect(reads.map(({ value }) => value.job.id).toSorted()).toEqual([first.id, second.id]);
+});
+
+test('a long run forgets its early jobs, and keeps a value that is still read', () => {
+  const lineage = new Lineage(1_000);
+  addJob(lineage, 'server-00', 0, [], 'anchor');
+  let last;
+  for (let round = 1; round <= 10_000; round += 1) {
+    const takes = [['anchor', 'anchor'], ...(round > 1 ? [['model', `model ${round - 1}`]] : [])];
+    last = addJob(lineage, 'server-00', round, takes, `model ${round}`);
+  }
+  expect(lineage.listJobs().length).toBeLessThanOrEqual(250);
+  expect(lineage.listValues('anchor')[0].readers.length).toBeLessThanOrEqual(250);
+  expect([lineage.listValues('model 1'), last.hasUnknownInput]).toEqual([[], false]);
+});
