@@ -173,6 +173,17 @@ export class SimWorld implements WorldListener {
     return job === undefined || job.answer() !== undefined ? undefined : job;
   }
 
+  /** An attacker that has yet to start hears it then. Otherwise it would lack the first updates of earlier nodes. */
+  #tellOverheard(overheard: Extract<SimEvent, { kind: 'overheard' }>, key: DrawKey): void {
+    const { nodes, intake, timeline } = this.#parts;
+    const node = requireNode(nodes, overheard.node);
+    const isFirstStart = (event: SimEvent): boolean =>
+      event.kind === 'start' && event.node === node.id && event.incarnation === 0;
+    const start = node.up ? undefined : timeline.entries().find(({ value }) => isFirstStart(value));
+    if (start === undefined) intake.inform(node, overheard.event, key);
+    else timeline.push(start.at + 1, key, overheard);
+  }
+
   /** Hands an event to its part. Draws about the event use `key`, which it got when it was queued, before any reseed. */
   #dispatch(event: Exclude<SimEvent, { kind: 'frame' }>, key: DrawKey): void {
     const parts = this.#parts;
@@ -208,7 +219,7 @@ export class SimWorld implements WorldListener {
       case 'told':
         return parts.recordedEvents!.tell(event, key);
       case 'overheard':
-        return parts.intake.inform(requireNode(parts.nodes, event.node), event.event, key);
+        return this.#tellOverheard(event, key);
       case 'faultBegin':
         return parts.faults.begin(event.fault);
       case 'faultEnd':

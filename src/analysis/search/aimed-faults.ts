@@ -1,6 +1,6 @@
 /**
  * Single faults that aim at each kind of step of a run without faults: a crash directly after the step, and a late or
- * lost copy of the message that has caused it.
+ * lost copy of each message that it sends.
  *
  * Drawn faults seldom hit the few milliseconds between two saves, and that is where most silent bugs of a training lie.
  */
@@ -39,6 +39,7 @@ export async function surveySteps(
   const targets: Target[] = [];
   let waitUs = Infinity;
   let step: Target | undefined;
+  let noted: Target | undefined;
   const ignore = (): void => {};
   const witness: Witness = {
     input(_step, atUs, node, { event }) {
@@ -49,7 +50,8 @@ export async function surveySteps(
     command(_step, node, command, frame) {
       if (step === undefined) return;
       if (command.type === 'arm' && command.delayUs >= waitUsMin) waitUs = Math.min(waitUs, command.delayUs);
-      if (targets.findLast((target) => target.frame === undefined) !== step) targets.push(step);
+      if (noted !== step) targets.push(step);
+      noted = step;
       if (frame !== undefined && frame.to !== node) targets.push({ ...step, kind: `sends ${frame.kind}`, frame });
     },
     observed: ignore,

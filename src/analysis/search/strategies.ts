@@ -64,6 +64,7 @@ export class StrategyScheduler {
     if (strategy === 'aimed') {
       this.#aimed.runs += 1;
       this.#aimed.events += events;
+      this.#aimed.situations += situations;
       return;
     }
     const account = this.#accounts[strategies.indexOf(strategy)]!;

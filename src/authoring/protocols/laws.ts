@@ -26,6 +26,8 @@ export interface LawSetting {
   /** By role, the nodes that no adversary wraps and that are there from the start. */
   readonly honestNodes: ReadonlyMap<string, readonly NodeId[]>;
   readonly hasAdversaries: boolean;
+  /** Whether the nodes run in real time. A crash may then lose the last observations of a node. */
+  readonly isLive: boolean;
   /** The roles that can act without having received a message. */
   readonly rolesWithTimers: ReadonlySet<string>;
   /** The disturbance of each fault, by the fault's id. */

@@ -10,7 +10,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { lawOwner, vocabularyOf, type Registry } from '../registry.ts';
-import type { ResolvedScenario } from '../resolved.ts';
+import { isLiveWorld, type ResolvedScenario } from '../resolved.ts';
 
 /** The laws of a scenario. */
 export interface ScenarioLaws {
@@ -56,6 +56,7 @@ export function findLaws(
     section: { ...scenario.sections[section.key], ...sections[section.key] },
     honestNodes: new Map(Object.keys(scenario.nodes).map((role) => [role, listHonest(role)])),
     hasAdversaries: wrapped.size > 0,
+    isLive: isLiveWorld(scenario.world),
     rolesWithTimers: new Set(withTimers.map(({ name }) => name)),
     disturbances: new Map(scenario.faults.map((fault) => [fault.id, describeDisturbance(fault)])),
     stated: new Set(scenario.expect.flatMap((line) => ('phrase' in line && isLaw(line.phrase) ? [line.phrase] : []))),

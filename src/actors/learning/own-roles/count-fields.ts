@@ -15,10 +15,12 @@ type Schemas = Protocol['fields']['messages'][string];
 export type CountFields = {
   readonly roundField: string | null;
   readonly rowsField: string | null;
-  /** The fields that the message lacks, and that the protocol has not declared. */
+  /** The fields that the message lacks, although the protocol has not declared that there is none. */
   readonly undeclared: readonly (keyof DeclaredFields)[];
   /** Its other numbers. Any of them could be an undeclared field. */
   readonly otherNumbers: readonly string[];
+  /** Whether a number inside a struct or a list could be one too. */
+  readonly hasNestedNumber: boolean;
 };
 
 /** The names that need no declaration. */
@@ -37,10 +39,13 @@ const defaultNames: Readonly<Record<keyof DeclaredFields, readonly string[]>> = 
   ],
 };
 
-function listNumbers(schemas: Schemas): string[] {
+/** The fields that are numbers, or that have them inside. The numbers of a vector do not count. */
+function listNumbers(schemas: Schemas, where: 'plain' | 'nested' = 'plain'): string[] {
   return Object.keys(schemas).filter((name) => {
     const { ast } = schemas[name]!;
-    return findBlobSize(ast) === undefined && listSchemas(ast).some(({ _tag }) => _tag === 'Number');
+    const tags = new Set(listSchemas(ast).map(({ _tag }) => _tag));
+    const isNested = tags.has('Objects') || tags.has('Arrays');
+    return findBlobSize(ast) === undefined && tags.has('Number') && isNested === (where === 'nested');
   });
 }
 
@@ -51,7 +56,7 @@ export function checkDeclaredFields({ fields: { messages } }: Protocol, declared
     throw new Error(`the fields of learning() are a map, ${example}`);
   }
   checkKeys('the fields of learning() have no part', declared, Object.keys(defaultNames));
-  const numbers = new Set(Object.values(messages).flatMap(listNumbers));
+  const numbers = new Set(Object.values(messages).flatMap((schemas) => listNumbers(schemas)));
   for (const [meaning, name] of Object.entries(declared)) {
     if (name === null || numbers.has(name)) continue;
     const known = numbers.size === 0 ? 'null' : `one of ${[...numbers].join(', ')}, or null`;
@@ -72,7 +77,8 @@ export function findCountFields(schemas: Schemas, declared: DeclaredFields): Cou
   return {
     roundField: found.round,
     rowsField: found.rows,
-    undeclared: (['round', 'rows'] as const).filter((one) => found[one] === null && declared[one] === undefined),
+    undeclared: (['round', 'rows'] as const).filter((one) => found[one] === null && declared[one] !== null),
+    hasNestedNumber: listNumbers(schemas, 'nested').length > 0,
     otherNumbers: numbers.filter((name) => name !== found.round && name !== found.rows),
   };
 }
@@ -87,13 +93,15 @@ export function whyFieldIsLacking(
   // `any` would leave out the attacks that need a field, and pass without them.
   const isAny = wrapped?.isAny === true;
   const needs = { round: isAny || readsHonest, rows: isAny || lies || name === 'worst-case' };
-  for (const { kind, undeclared, otherNumbers } of messages) {
-    const meaning = undeclared.find((one) => needs[one]);
-    if (meaning === undefined || otherNumbers.length === 0) continue;
+  const statesRows = messages.some(({ rowsField }) => rowsField !== null);
+  for (const { kind, undeclared, otherNumbers, hasNestedNumber } of messages) {
+    const meaning = undeclared.find((one) => needs[one] && (one === 'round' || !statesRows));
+    if (meaning === undefined || (otherNumbers.length === 0 && !hasNestedNumber)) continue;
     const question = `the attack must know which field of ${kind} states the ${meaning}`;
-    return `${question}: give learning(…) the part fields: { ${meaning}: '${otherNumbers[0]}' }, or null if none does`;
+    const remedy = `give learning(…) the part fields: { ${meaning}: '${otherNumbers[0] ?? 'NAME'}' }, or null if none does`;
+    return `${question}: ${remedy}${otherNumbers.length === 0 ? '. That field must not lie inside another' : ''}`;
   }
-  if (!lies || messages.some(({ rowsField }) => rowsField !== null)) return undefined;
+  if (!lies || statesRows) return undefined;
   const kinds = messages.map(({ kind }) => kind).join(' or ');
   return `no message ${kinds} states rows, so rowsFactor would have no effect: remove it, or add a field samples`;
 }

@@ -83,6 +83,12 @@ const slotsOfMade: Readonly<Record<string, readonly string[]>> = {
 
 type Input = Pick<Read, 'slot' | 'counts'> & { readonly bytes: string; readonly value: JobValue | undefined };
 
+/** The factor of each input of a `sum` or a `merge`. The first input of a merge are its weights. */
+function listFactors(kind: string, [result]: readonly MadeVector[]): number[] {
+  if (kind === 'sum') return result!.terms.map(([, factor]) => factor);
+  return kind === 'merge' ? [1, ...result!.terms.flatMap(([, factor, from]) => (from === null ? [] : factor))] : [];
+}
+
 /** The jobs and values of one run. */
 export class Lineage {
   /** In the order of their ids. */
@@ -96,6 +102,11 @@ export class Lineage {
   /** Beyond `sizeMax` inputs and results, the older half of the jobs is forgotten. */
   constructor(sizeMax: number) {
     this.#sizeMax = sizeMax;
+  }
+
+  /** Whether the run has exceeded the bound, so that a value may be unknown although a job has made it. */
+  get hasForgotten(): boolean {
+    return this.#jobs.size < this.#jobCount;
   }
 
   /** The jobs that are remembered, the earliest first. */
@@ -123,9 +134,12 @@ export class Lineage {
     const resultBytes = [...made.map(({ name }) => name), ...given.map(([, bytes]) => bytes)];
 
     // The order of a list is left out, so that a sum in another order is the same job, although it rounds otherwise.
-    const factors = made.flatMap(({ terms }) => terms.map(([, factor]) => factor)).sort();
-    const sources = inputs.map(({ slot, bytes, value }) => `${slot} ${value?.id ?? bytes}`).sort();
-    const key = JSON.stringify([node, kind, round, sources, factors, note?.tag, note?.settings ?? resultBytes]);
+    const factors = listFactors(kind, made);
+    const sources = inputs.map(
+      ({ slot, bytes, value, counts }, place) =>
+        `${slot} ${value?.id ?? bytes} ${factors[place] ?? JSON.stringify(counts)}`,
+    );
+    const key = JSON.stringify([node, kind, round, sources.sort(), note?.tag, note?.settings ?? resultBytes]);
     const earlier = this.#jobs.get(key);
     if (earlier !== undefined) {
       earlier.times += 1;

@@ -66,6 +66,14 @@ describe.each(ways)('$section', ({ section, role, others, options }) => {
     expect([await judge(4), await judge(3)]).toEqual(['pass', 'fail']);
   });
 
+  test('attackers that start late still know the first updates of all others', async () => {
+    const folder = temporaryFolder();
+    const source = 'export default ({ own, honest }) => own.map((value) => (honest.length === 8 ? value : 50));';
+    writeFileSync(join(folder, 'sees-all.mjs'), source);
+    const scenario = { ...attacked({ as: './sees-all.mjs', count: 2 }), nodes: { [role]: 10, ...others } };
+    for (const seed of [1, 2, 3]) expect((await runScenario(scenario, { folder, seed })).findings).toEqual([]);
+  });
+
   test('attacks that cannot work are refused with the reason', async () => {
     await expect(run({ as: 'ipm', rowsFactor: 9 })).rejects.toThrow('rowsFactor would have no effect');
     await expect(run({ as: 'label-flip' })).rejects.toThrow('has no labels to flip');

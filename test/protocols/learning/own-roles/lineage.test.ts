@@ -24,6 +24,19 @@ test('equal results of two nodes are two values, and a repeated job is one job',
   expect(reads.map(({ value }) => value.job.id).toSorted()).toEqual([first.id, second.id]);
 });
 
+test('sums of the same terms are one job in any order, and two jobs if their factors are exchanged', () => {
+  const lineage = new Lineage(100);
+  for (const bytes of ['a', 'b']) addJob(lineage, `device-0${bytes === 'a' ? 0 : 1}`, 1, [], bytes);
+  const sum = (name, ...terms) => {
+    const made = [{ name, terms: terms.map(([factor, bytes]) => [bytes, factor, null]), isTrained: false }];
+    const note = { tag: '', isOwn: false, settings: [], takes: [], gives: [] };
+    return lineage.add({ node: 'server-00', role: 'server', honest: true }, { job: 'sum', round: 1, made }, note);
+  };
+  const first = sum('c', [1, 'a'], [-1, 'b']);
+  expect(sum('c', [-1, 'b'], [1, 'a'])).toBe(first);
+  expect(sum('d', [-1, 'a'], [1, 'b'])).not.toBe(first);
+});
+
 test('a long run forgets its early jobs, and keeps a value that is still read', () => {
   const lineage = new Lineage(1_000);
   addJob(lineage, 'server-00', 0, [], 'anchor');

@@ -60,12 +60,15 @@ export const learnedLawIds = Object.keys(learnedLaws) as LearnedLawId[];
 export const declaredLawIds = Object.keys(declaredLaws) as (keyof typeof declaredLaws)[];
 export const lawIds: readonly LawId[] = [...learnedLawIds, ...declaredLawIds];
 
-/** The laws that hold a protocol to its habits of wiring. `once`, `spent` and `base` do so for the user's own jobs. */
-export const wiringLawIds = ['once', 'spent', 'base', 'kept', 'single', 'ahead', 'label', 'counter'] as const;
+/** The laws of wiring. They mean nothing without a habit. */
+const lawsOfHabits = ['kept', 'single', 'ahead', 'label', 'counter'] as const;
+
+/** The laws that can have habits. The first three have them for the user's own jobs. */
+export const wiringLawIds = ['once', 'spent', 'base', ...lawsOfHabits] as const;
 export type WiringLawId = (typeof wiringLawIds)[number];
 
-/** The laws that mean nothing without a habit. */
-export const lawsOfHabits: readonly LawId[] = wiringLawIds.slice(3);
+/** Whether a law is in force only through its habits. */
+export const needsHabit = (id: LawId): boolean => lawsOfHabits.some((one) => one === id);
 
 /** The law of an entry under `training.laws` or `waives`, which may go on with a habit or its key. */
 export const lawOf = (entry: string): LawId => entry.split(' ')[0] as LawId;
@@ -106,7 +109,7 @@ export interface Declarations {
 export const declarationKeys = ['fields', ...declaredLawIds, 'waives'] as const;
 
 const HabitText = Schema.String.check(Schema.isPattern(new RegExp(`^(?:${wiringLawIds.join('|')}) .+ = .+$`, 'u')));
-const PlainLaw = Schema.Literals(learnedLawIds.filter((id) => !lawsOfHabits.includes(id)));
+const PlainLaw = Schema.Literals(learnedLawIds.filter((id) => !needsHabit(id)));
 
 /** The value of `training.laws`: `off`, or by role the learned laws and habits that hold its nodes. */
 export const LawsInForce = Schema.Union([
@@ -148,6 +151,9 @@ function isStaleness(staleness: unknown): boolean {
   return isCount && typeof discounted === 'boolean' && Object.keys(others).length === 0;
 }
 
+const isWaiver = (entry: string): boolean =>
+  isLearnedLaw(entry as LawId) || wiringLawIds.some((id) => entry.startsWith(`${id} `));
+
 /** Throws if a declaration has a value that means nothing. */
 export function checkDeclarations({ staleness = 'none', weighs = 'rows', missing, waives = [] }: Declarations): void {
   if (!isStaleness(staleness)) {
@@ -158,7 +164,7 @@ export function checkDeclarations({ staleness = 'none', weighs = 'rows', missing
   if (missing !== undefined && !['renormalise', 'countAsZero'].includes(missing)) {
     throw new Error("the part missing of learning() is 'renormalise' or 'countAsZero'");
   }
-  if (!Array.isArray(waives) || waives.some((entry) => !isLearnedLaw(lawOf(String(entry))))) {
+  if (!Array.isArray(waives) || !waives.every((entry) => isWaiver(String(entry)))) {
     throw new Error(`the part waives of learning() is a list of these laws: ${learnedLawIds.join(', ')}`);
   }
 }

@@ -81,6 +81,8 @@ export const holds = (vector: Combination, id: number): boolean => Math.abs(fact
 
 /** The known vectors and the trainings of one run. */
 export class Combinations {
+  /** Whether the run has exceeded the bounds on memory. */
+  hasForgotten = false;
   /** In the order of their last use. */
   readonly #vectors = new Map<number, KnownVector>();
   readonly #trainings = new Map<number, Training>();
@@ -108,6 +110,7 @@ export class Combinations {
     this.#factorCount += vector.factors.length;
     while (this.#vectors.size > vectorsMax || this.#factorCount > factorsMax) {
       const [oldest] = this.#vectors.values();
+      this.hasForgotten = true;
       this.#vectors.delete(oldest!.id);
       this.#factorCount -= oldest!.factors.length;
     }

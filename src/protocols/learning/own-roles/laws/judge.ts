@@ -50,7 +50,8 @@ export const judgedKinds: readonly string[] = [
 const lineageSizeMax = 250_000;
 
 /** Why the factors of a delivered model are not known. Each follows the word "because". */
-export const obstacles = {
+const obstacles = {
+  forgotten: 'a model descends from a value that is older than the laws remember',
   ownJob: 'Orrery cannot follow the arithmetic of your own jobs',
   unknown: 'a model descends from a value that no job has made, such as the result of a task of your own',
 } as const;
@@ -81,14 +82,20 @@ export class LawJudge {
   readonly #waitingChecks = new WeakMap<Job, readonly LawCheck[]>();
   #firstWeights: JobValue | undefined;
   #hasTrained = false;
+  readonly #isLive: boolean;
   #hasCrashed = false;
 
   constructor(protocol: LawfulProtocol, setting: LawSetting) {
     this.#protocol = protocol;
+    this.#isLive = setting.isLive;
     this.#wiring = new WiringWatch(this.#lineage, lineageSizeMax);
     this.#sums = new SumLaws(this.combinations, protocol);
     this.#steps = new StepLaws(this.combinations, protocol, setting.honestNodes.get(protocol.learners)?.length ?? 0);
     this.#turns = new TurnLaws(setting, protocol.learners);
+  }
+
+  get #hasForgotten(): boolean {
+    return this.#lineage.hasForgotten || this.combinations.hasForgotten;
   }
 
   /** The jobs that count so far. */
@@ -149,7 +156,7 @@ export class LawJudge {
   /** Why this run cannot judge a law; undefined if nothing keeps it from that. */
   findObstacle(law: LawId): string | undefined {
     if (law === 'turns' || law === 'everyone') return undefined;
-    if (this.hasSeen.unknownModel) return obstacles.unknown;
+    if (this.hasSeen.unknownModel) return this.#hasForgotten ? obstacles.forgotten : obstacles.unknown;
     const isHidden = ['weighs', 'missing'].includes(law)
       ? this.hasSeen.ownMix
       : this.hasSeen.ownJob && ['whole', 'state', 'rate', 'steady'].includes(law);
@@ -186,7 +193,7 @@ export class LawJudge {
   /** A compressed or forged vector is a copy. Any other result counts as a mix of the job's inputs. */
   #recordOther(observation: Observation, job: Job): void {
     const { node, role, round } = job;
-    const inputs = findInputs(this.combinations, job);
+    const inputs = findInputs(this.combinations, job, this.#hasForgotten);
     let mix: Derivation | undefined;
     for (const value of job.results) {
       this.#record(value, () =>
@@ -240,7 +247,7 @@ export class LawJudge {
   }
 
   #deriveOwnTraining(job: Job, update: Derivation): Derivation | undefined {
-    const inputs = findInputs(this.combinations, job);
+    const inputs = findInputs(this.combinations, job, this.#hasForgotten);
     if (inputs === undefined) return undefined;
     const mix = this.combinations.mix(inputs);
     const newest = inputs.reduce((round, input) => Math.max(round, input.round), 0);
@@ -346,7 +353,7 @@ export class LawJudge {
     const model = value && this.combinations.use(value);
     if (model === undefined) {
       // A crash of a live node may lose the end of its journal, and with it the job that has made the model.
-      this.hasSeen.unknownModel ||= !this.#hasCrashed && !isPersonal;
+      this.hasSeen.unknownModel ||= !(this.#isLive && this.#hasCrashed) && !isPersonal;
       if (isServer) this.#turns.noteCounted(undefined);
       return [];
     }

@@ -4,9 +4,9 @@ import type { Observation } from '../../../../kernel/properties.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import {
   declaredLawIds,
-  lawsOfHabits,
   learnedLawIds,
   learnedLaws,
+  needsHabit,
   type Declarations,
   type LawCheck,
   type LawId,
@@ -51,10 +51,12 @@ function judgeRuns(runs: Runs, protocol: LawfulProtocol, setting: LawSetting): L
 
 const allSupportLaw = (checks: readonly LawCheck[] = []): boolean => checks.every(({ supportsLaw }) => supportsLaw);
 
+const isAsynchronous = ({ checks }: Lessons): boolean => !allSupportLaw(checks.get('staleness'));
+
 /** The roles at which a law is in force. */
-function listRoles(id: LearnedLawId, { checks }: Lessons): string[] {
-  if (synchronousLaws.has(id) && !allSupportLaw(checks.get('staleness'))) return [];
-  const byRole = Map.groupBy(checks.get(id) ?? [], ({ role }) => role);
+function listRoles(id: LearnedLawId, lessons: Lessons): string[] {
+  if (synchronousLaws.has(id) && isAsynchronous(lessons)) return [];
+  const byRole = Map.groupBy(lessons.checks.get(id) ?? [], ({ role }) => role);
   const least = id === 'everyone' ? 1 : checksMin;
   return [...byRole].filter(([, ofRole]) => ofRole.length >= least && allSupportLaw(ofRole)).map(([role]) => role);
 }
@@ -63,12 +65,10 @@ function findObstacle(id: LawId, { judges }: Lessons): string | undefined {
   return judges.map((judge) => judge.findObstacle(id)).find((obstacle) => obstacle !== undefined);
 }
 
-const isAsynchronous = ({ checks }: Lessons): boolean => !allSupportLaw(checks.get('staleness'));
-
 function explainOff(id: LearnedLawId, lessons: Lessons): string {
   const checks = lessons.checks.get(id) ?? [];
   if (synchronousLaws.has(id) && isAsynchronous(lessons)) return 'updates are stale without faults';
-  const obstacle = lawsOfHabits.includes(id) ? undefined : findObstacle(id, lessons);
+  const obstacle = needsHabit(id) ? undefined : findObstacle(id, lessons);
   if (obstacle !== undefined) return obstacle;
   if (allSupportLaw(checks)) {
     const hasNoFactors = (id === 'rate' || id === 'steady') && lessons.judges.some(({ hasSeen }) => hasSeen.robustRule);

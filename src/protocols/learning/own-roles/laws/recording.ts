@@ -112,10 +112,13 @@ export function deriveSum(
   };
 }
 
-/** The inputs of a job; undefined if one of them is unknown. */
-export function findInputs(combinations: Combinations, { reads, hasUnknownInput }: Job): KnownVector[] | undefined {
-  const inputs = reads.flatMap(({ value }) => combinations.use(value) ?? []);
-  return hasUnknownInput || inputs.length < reads.length ? undefined : inputs;
+/**
+ * The inputs of a job; undefined if one of them is unknown. In a run that `hasForgotten` some values, such an input is
+ * taken to be old state, whose trainings lie before all that are remembered.
+ */
+export function findInputs(combinations: Combinations, job: Job, hasForgotten: boolean): KnownVector[] | undefined {
+  const inputs = job.reads.flatMap(({ value }) => combinations.use(value) ?? []);
+  return hasForgotten || (!job.hasUnknownInput && inputs.length === job.reads.length) ? inputs : undefined;
 }
 
 /** A job whose arithmetic is unknown counts as a mix of its inputs. */

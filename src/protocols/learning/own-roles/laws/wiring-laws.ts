@@ -114,7 +114,7 @@ function listSingle({ jobs, counted }: Wiring): Case[] {
   });
 }
 
-/** The habit is the age of an input, in rounds. A fault may make an input older, but never newer. */
+/** The habit is the age of an input, in rounds. A fault may change it, but never makes an earlier round's input current. */
 function listAhead({ jobs }: Wiring): Case[] {
   // A peer that has fallen behind may use the newer model of a neighbour.
   const isJudged = (read: Read): boolean => isOwn(read) || (isForeign(read) && read.value.job.role !== read.job.role);
@@ -129,7 +129,7 @@ function listAhead({ jobs }: Wiring): Case[] {
         key: `${nameFamily(job)}.${slot} from ${nameFamily(value.job)}.${value.slot}`,
         shows: String(ageOf(read)),
         job,
-        breaks: (habit) => (ageOf(read) < Number(habit) ? sentence(habit) : undefined),
+        breaks: (habit) => (ageOf(read) < Math.min(Number(habit), 1) ? sentence(habit) : undefined),
       };
     });
 }
@@ -223,9 +223,12 @@ function groupContributions({ jobs }: Wiring): Read[][] {
 function listUses(wiring: Wiring, count: (reads: readonly Read[]) => readonly Read[]): Case[] {
   const groups = groupContributions(wiring);
   const keyOf = ({ job, slot }: Read): string => `${nameFamily(job)}.${slot}`;
-  const staleKeys = new Set(
-    groups.flatMap(([first]) => (ageOf(first!) === ageOf(groups[0]![0]!) ? [] : keyOf(first!))),
+  const firstReads = Map.groupBy(
+    groups.map(([first]) => first!),
+    keyOf,
   );
+  const variesInAge = (reads: readonly Read[]): boolean => reads.some((read) => ageOf(read) !== ageOf(reads[0]!));
+  const staleKeys = new Set([...firstReads].flatMap(([key, reads]) => (variesInAge(reads) ? key : [])));
   return groups.map((reads) => {
     const { job, value } = reads.at(-1)!;
     const uses = count(reads);

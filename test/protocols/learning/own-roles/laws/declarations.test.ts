@@ -110,6 +110,7 @@ test.each([
   [{ weighs: 'samples' }, /'rows' or 'equally'/u],
   [{ missing: 'renormalize' }, /'renormalise' or 'countAsZero'/u],
   [{ waives: 'once' }, /a list of these laws: once, spent/u],
+  [{ waives: ['whole moved.centre'] }, /a list of these laws/u],
   [{ waives: ['twice'] }, /a list of these laws/u],
 ])('%j is refused', (declarations, message) => {
   expect(() => makeStar([], declarations)).toThrow(message);
