@@ -8,9 +8,8 @@ export const shownFailuresMax = 3;
 const factLengthMax = 180;
 const listLinesMax = 8;
 const shownPartsMin = 4;
-const messageLengthMax = 200;
-/** What a stalled node waits for may end with a remedy. */
-const stallLengthMax = 400;
+/** A message may end with its remedy, such as the waiver of a law. */
+const messageLengthMax = 400;
 
 /** The lines before the hunt's last one. */
 export function digestLines(digests: readonly ScenarioDigest[]): string[] {
@@ -63,8 +62,7 @@ export function abortLines({ origin, message, commands }: DigestAbort): string[]
 /** The lines about one failure. */
 export function digestFailureLines(failure: DigestFailure): string[] {
   const { origin, message, commands, briefCommands = commands, controls = [] } = failure;
-  const lengthMax = failure.verdict === 'stalled' ? stallLengthMax : messageLengthMax;
-  const details = [abridged(messageLine(message), lengthMax), ...controls, ...briefCommands];
+  const details = [abridged(messageLine(message), messageLengthMax), ...controls, ...briefCommands];
   return [`  ${withTimerNames(failureTitle(failure))} (${origin})`, ...details.map((line) => `    ${line}`)];
 }
 

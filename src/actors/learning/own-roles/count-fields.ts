@@ -24,19 +24,9 @@ export type CountFields = {
 };
 
 /** The names that need no declaration. */
-const defaultNames: Readonly<Record<keyof DeclaredFields, readonly string[]>> = {
-  round: ['round'],
-  rows: [
-    'samples',
-    'rows',
-    'examples',
-    'numSamples',
-    'numRows',
-    'numExamples',
-    'num_samples',
-    'num_rows',
-    'num_examples',
-  ],
+const defaultNames: Readonly<Record<keyof DeclaredFields, RegExp>> = {
+  round: /^round$/u,
+  rows: /^(?:n|num_?)?(?:samples|rows|examples)$/iu,
 };
 
 /** The fields that are numbers, or that have them inside. The numbers of a vector do not count. */
@@ -70,8 +60,8 @@ export function checkDeclaredFields({ fields: { messages } }: Protocol, declared
 export function findCountFields(schemas: Schemas, declared: DeclaredFields): CountFields {
   const numbers = listNumbers(schemas);
   const find = (meaning: keyof DeclaredFields): string | null => {
-    const names = declared[meaning] === undefined ? defaultNames[meaning] : [declared[meaning]];
-    return numbers.find((name) => names.includes(name)) ?? null;
+    const named = declared[meaning];
+    return numbers.find((name) => (named === undefined ? defaultNames[meaning].test(name) : name === named)) ?? null;
   };
   const found = { round: find('round'), rows: find('rows') };
   return {
@@ -98,8 +88,11 @@ export function whyFieldIsLacking(
     const meaning = undeclared.find((one) => needs[one] && (one === 'round' || !statesRows));
     if (meaning === undefined || (otherNumbers.length === 0 && !hasNestedNumber)) continue;
     const question = `the attack must know which field of ${kind} states the ${meaning}`;
-    const remedy = `give learning(…) the part fields: { ${meaning}: '${otherNumbers[0] ?? 'NAME'}' }, or null if none does`;
-    return `${question}: ${remedy}${otherNumbers.length === 0 ? '. That field must not lie inside another' : ''}`;
+    const name = otherNumbers.length === 1 ? otherNumbers[0] : 'NAME';
+    const remedy = `give learning(…) the part fields: { ${meaning}: '${name}' }, or null if none does`;
+    const choice =
+      otherNumbers.length === 0 ? 'must not lie inside another field' : `is one of ${otherNumbers.join(', ')}`;
+    return `${question}: ${remedy}${otherNumbers.length === 1 ? '' : `. NAME ${choice}`}`;
   }
   if (!lies || statesRows) return undefined;
   const kinds = messages.map(({ kind }) => kind).join(' or ');

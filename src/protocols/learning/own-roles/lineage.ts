@@ -9,7 +9,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import type { Counts, WiringNote } from './laws/notes.ts';
 import type { JobDone, MadeVector, VectorTerm } from './observations.ts';
-import { chooseTerms, chooseValue, type Wish } from './value-choice.ts';
+import { chooseTerms, chooseValue, isSameStep, type Wish } from './value-choice.ts';
 
 /** A `Vector`, `Tensors` or `Packed` that a job has made. */
 export interface JobValue {
@@ -119,6 +119,12 @@ export class Lineage {
     return this.#values.get(bytes) ?? [];
   }
 
+  /** The last attempt at the step of a value that has given the same bytes. An earlier one is as good as abandoned. */
+  findLastMaker({ bytes, slot, job }: JobValue): Job {
+    const step = { ...job, tag: job.note?.tag ?? '' };
+    return this.listValues(bytes).findLast((other) => other.slot === slot && isSameStep(other.job, step))?.job ?? job;
+  }
+
   /** Enters weights that hold no training of this run. */
   addFirstWeights(bytes: string): JobValue {
     const known = this.listValues(bytes).find(({ job }) => job.observation === undefined);
@@ -129,7 +135,7 @@ export class Lineage {
   add(observation: Observation, { job: kind, round, made }: JobDone, note?: WiringNote): Job {
     if (kind === 'draw') return this.addFirstWeights(made[0]!.name).job;
     const { node, role, honest: isHonest } = observation;
-    const inputs = this.#findInputs({ node, round }, kind, made, note);
+    const inputs = this.#findInputs({ node, round, tag: note?.tag ?? '' }, kind, made, note);
     const given = note?.gives.filter(([, bytes]) => made.every(({ name }) => name !== bytes)) ?? [];
     const resultBytes = [...made.map(({ name }) => name), ...given.map(([, bytes]) => bytes)];
 
@@ -166,7 +172,7 @@ export class Lineage {
 
   /** The inputs of `merge` and `sum` are their terms, in that order. The parts that a rule has left out are none. */
   #findInputs(
-    reader: Pick<Job, 'node' | 'round'>,
+    reader: Pick<Wish, 'node' | 'round' | 'tag'>,
     kind: string,
     made: readonly MadeVector[],
     note?: WiringNote,
@@ -243,8 +249,10 @@ export class Lineage {
 
   #enter(bytes: string, value: JobValue): void {
     const equal = this.#values.get(bytes);
-    if (equal === undefined) this.#values.set(bytes, [value]);
-    else if (!equal.includes(value) && equal.push(value) > equalValuesMax) equal.splice(1, 1);
+    if (equal === undefined) return void this.#values.set(bytes, [value]);
+    // A repeated job has made its value again, which is then the latest.
+    if (value.job.times > 1 && equal.includes(value)) equal.splice(equal.indexOf(value), 1);
+    if (equal.push(value) > equalValuesMax) equal.splice(1, 1);
   }
 
   /** A value of a forgotten job stays known while a remembered job reads it. */

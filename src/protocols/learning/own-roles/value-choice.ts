@@ -3,7 +3,7 @@
  * that a sound protocol would have made, so equal bytes never look like a bug.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { JobValue } from './lineage.ts';
+import type { Job, JobValue } from './lineage.ts';
 
 /** Two factors that differ by less than this count as equal. */
 export const tolerance = 1e-6;
@@ -17,6 +17,7 @@ export interface Wish {
   readonly round: number;
   /** The kind of the job. */
   readonly kind: string;
+  readonly tag: string;
   /** The sender, if the role has named one. */
   readonly from?: NodeId | null;
   /** A node that an own job is given beside the input. It may be the sender, or only whom a kept value is about. */
@@ -32,12 +33,18 @@ export interface Wish {
 /** Whether its job has computed a value. A merge of one part, for example, only passes that part on. */
 const isOriginal = ({ job, bytes }: JobValue): boolean => job.reads.every(({ value }) => value.bytes !== bytes);
 
+/** Whether a job is an attempt at this step. */
+export const isSameStep = (
+  job: Job,
+  { node, round, kind, tag }: Pick<Wish, 'node' | 'round' | 'kind' | 'tag'>,
+): boolean => job.node === node && job.round === round && job.kind === kind && (job.note?.tag ?? '') === tag;
+
 /** Each preference decides only among the values that the earlier ones have left. */
 const preferences: readonly ((value: JobValue, wish: Wish) => boolean)[] = [
   ({ job }, { from }) => job.node === from,
   (value, wish) => isModel(value) === wish.isModel,
-  // An earlier attempt at the same step may have passed its input on.
-  ({ job }, { node, round, kind }) => kind === 'sum' || job.node !== node || job.round !== round || job.kind !== kind,
+  // An earlier attempt at the same step may have passed its input on. Sums without tags may follow one another.
+  ({ job }, wish) => !isSameStep(job, wish) || (wish.kind === 'sum' && wish.tag === ''),
   (value, { taken }) => !taken.has(value),
   ({ job }, { node, isItem, beside = null }) => (!isItem || beside !== null) && job.node === node,
   ({ job }, { beside }) => job.node === beside,
@@ -47,7 +54,7 @@ const preferences: readonly ((value: JobValue, wish: Wish) => boolean)[] = [
     isItem && readers.every(({ job }) => job.node !== node || job.round === round),
 ];
 
-/** `candidates` have equal bytes, and the earliest comes first. */
+/** `candidates` have equal bytes, and the one that was made last comes last. */
 export function chooseValue(candidates: readonly JobValue[], wish: Wish): JobValue | undefined {
   let left = candidates;
   for (const prefers of preferences) {
@@ -68,7 +75,7 @@ export function chooseValue(candidates: readonly JobValue[], wish: Wish): JobVal
  */
 export function chooseTerms(
   terms: readonly (readonly [candidates: readonly JobValue[], factor: number])[],
-  reader: Pick<Wish, 'node' | 'round'>,
+  reader: Pick<Wish, 'node' | 'round' | 'tag'>,
 ): (JobValue | undefined)[] {
   const choose = (isModelAt: (place: number) => boolean): (JobValue | undefined)[] => {
     const taken = new Set<JobValue>();

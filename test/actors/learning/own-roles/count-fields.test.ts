@@ -61,6 +61,7 @@ test.each([
   [['round', 'count'], undefined, { as: 'any' }, "fields: { rows: 'count' }"],
   [['step', 'samples'], undefined, { as: 'alie' }, "fields: { round: 'step' }"],
   [['step', 'samples'], { round: 'round' }, { as: 'alie' }, "fields: { round: 'step' }"],
+  [['step', 'count'], undefined, { as: 'zero', rowsFactor: 9 }, 'NAME is one of step, count'],
   [['round', null], undefined, lie, 'no message Update states rows'],
   [['round', 'count'], { rows: null }, lie, 'no message Update states rows'],
 ])('with the fields %j, declared as %j, %j is refused', async (names, fields, entry, message) => {

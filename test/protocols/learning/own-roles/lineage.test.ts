@@ -37,6 +37,16 @@ test('sums of the same terms are one job in any order, and two jobs if their fac
   expect(sum('d', [-1, 'a'], [1, 'b'])).not.toBe(first);
 });
 
+test('of two attempts at a step that give equal bytes, the one that ran last has made them', () => {
+  const lineage = new Lineage(100);
+  for (const bytes of ['a', 'b']) addJob(lineage, `device-0${bytes === 'a' ? 0 : 1}`, 1, [], bytes);
+  const attempt = (bytes) => addJob(lineage, 'server-00', 1, [['parts[]', bytes]], 'equal');
+  const [first, second] = [attempt('a'), attempt('b')];
+  expect(lineage.findLastMaker(first.results[0])).toBe(second);
+  attempt('a');
+  expect(lineage.findLastMaker(second.results[0])).toBe(first);
+});
+
 test('a long run forgets its early jobs, and keeps a value that is still read', () => {
   const lineage = new Lineage(1_000);
   addJob(lineage, 'server-00', 0, [], 'anchor');

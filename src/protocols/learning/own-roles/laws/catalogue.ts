@@ -81,7 +81,7 @@ export const nameLaw = (id: LawId): string => (isLearnedLaw(id) ? learnedLaws[id
 export interface DeclaredFields {
   /** The default is `round`. */
   readonly round?: string | null;
-  /** The default is `samples`, `rows` or `examples`, also after `num` or `num_`. */
+  /** The default is `samples`, `rows` or `examples`, also after `n` or `num`. */
   readonly rows?: string | null;
 }
 

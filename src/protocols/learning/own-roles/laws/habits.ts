@@ -4,7 +4,7 @@
  * A habit is written as `LAW KEY = VALUE`, such as `kept stepped.momentum = stepped.momentum`. It stands among the laws of
  * its role under `training.laws`, so a find repeats without learning anew.
  */
-import { checkLaw, wiringLawIds, type LawCheck, type WiringLawId } from './catalogue.ts';
+import { checkLaw, lawOf, wiringLawIds, type LawCheck, type WiringLawId } from './catalogue.ts';
 import { wiringLaws, type Case } from './wiring-laws.ts';
 import type { Wiring } from './wiring.ts';
 
@@ -34,6 +34,13 @@ export function learnHabits(wirings: readonly Wiring[], waives: readonly string[
       return usual === undefined ? [] : [{ law, role: alike[0]!.role, text: `${law} ${alike[0]!.key} = ${usual}` }];
     });
   });
+}
+
+/** The waivers of single habits that no case of these runs has as its key, as after a misspelling. */
+export function listIdleWaivers(wirings: readonly Wiring[], waives: readonly string[]): string[] {
+  const isUsed = (waiver: string, law: WiringLawId): boolean =>
+    wirings.flatMap(wiringLaws[law]).some(({ key }) => waiver === `${law} ${key}`);
+  return waives.filter((waiver) => waiver.includes(' ') && !isUsed(waiver, lawOf(waiver) as WiringLawId));
 }
 
 /** Holds a run to the habits among the laws of each role. The earliest violation of a law comes first. */

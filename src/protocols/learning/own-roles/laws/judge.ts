@@ -157,7 +157,10 @@ export class LawJudge {
   findObstacle(law: LawId): string | undefined {
     if (law === 'turns' || law === 'everyone') return undefined;
     if (this.hasSeen.unknownModel) return this.#hasForgotten ? obstacles.forgotten : obstacles.unknown;
-    const isHidden = ['weighs', 'missing'].includes(law)
+    const { staleness = 'none' } = this.#protocol;
+    const needsFactors =
+      law === 'staleness' ? staleness !== 'none' && staleness.discounted : ['weighs', 'missing'].includes(law);
+    const isHidden = needsFactors
       ? this.hasSeen.ownMix
       : this.hasSeen.ownJob && ['whole', 'state', 'rate', 'steady'].includes(law);
     return isHidden ? obstacles.ownJob : undefined;
@@ -278,7 +281,9 @@ export class LawJudge {
     this.hasSeen.robustRule ||= rows !== undefined;
     if (aggregate.terms === undefined || baseValue === undefined) return checks;
 
-    const stated = rows === undefined ? aggregate.terms : weighByRows(aggregate.terms, rows);
+    // Orrery's other rules count every update once, whatever its rows.
+    const counts = this.#protocol.weighs === 'equally' ? rows?.map(() => 1) : rows;
+    const stated = counts === undefined ? aggregate.terms : weighByRows(aggregate.terms, counts);
     const terms = stated.map((term) => this.#replaceForged(term, baseValue));
     const isExact = terms.every((term, place) => term === aggregate.terms![place]);
     const derive = (value: JobValue, summed: readonly Term[]): Derivation | undefined => {

@@ -12,8 +12,9 @@ import {
   type LawId,
   type LearnedLawId,
 } from './catalogue.ts';
-import { learnHabits, type Habit } from './habits.ts';
+import { learnHabits, listIdleWaivers, type Habit } from './habits.ts';
 import { LawJudge, type LawfulProtocol } from './judge.ts';
+import type { Wiring } from './wiring.ts';
 
 /** A law is learned only from at least this many checks. */
 const checksMin = 4;
@@ -105,8 +106,7 @@ function suggestDeclarations(runs: Runs, protocol: LawfulProtocol, setting: LawS
 }
 
 /** The habits of wiring. An asynchronous learner may work on one round again, but its server does not. */
-function listHabits(protocol: LawfulProtocol, lessons: Lessons): Habit[] {
-  const wirings = lessons.judges.map((judge) => judge.readWiring());
+function listHabits(protocol: LawfulProtocol, lessons: Lessons, wirings: readonly Wiring[]): Habit[] {
   const mayRepeat = ({ law, role }: Habit): boolean => synchronousLaws.has(law) && role === protocol.learners;
   return learnHabits(wirings, protocol.waives ?? []).filter((habit) => !(mayRepeat(habit) && isAsynchronous(lessons)));
 }
@@ -114,7 +114,8 @@ function listHabits(protocol: LawfulProtocol, lessons: Lessons): Habit[] {
 /** Decides which laws hold a protocol from now on. */
 export function learnLaws(runs: Runs, protocol: LawfulProtocol, setting: LawSetting): LearnedLaws {
   const lessons = judgeRuns(runs, protocol, setting);
-  const habits = listHabits(protocol, lessons);
+  const wirings = lessons.judges.map((judge) => judge.readWiring());
+  const habits = listHabits(protocol, lessons, wirings);
   const byRole = new Map<string, string[]>();
   const inForce: LawId[] = [];
   const off: (readonly [reason: string, id: LawId])[] = [];
@@ -135,6 +136,7 @@ export function learnLaws(runs: Runs, protocol: LawfulProtocol, setting: LawSett
   const notes = [
     inForce.length === 0 ? 'No law of training is in force.' : `Laws of training in force: ${inForce.join(', ')}.`,
     ...Array.from(reasons, ([reason, laws]) => `Off: ${laws.map(([, id]) => id).join(', ')}, because ${reason}.`),
+    ...listIdleWaivers(wirings, protocol.waives ?? []).map((waiver) => `The waiver '${waiver}' matches no job.`),
     ...(suggested.length === 0 ? [] : [`To judge more, declare in learning(…): ${suggested.join('; ')}.`]),
   ];
   const roleEntries = [...byRole]

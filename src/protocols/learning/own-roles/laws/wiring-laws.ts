@@ -84,19 +84,12 @@ function listKept({ jobs, counted }: Wiring): Case[] {
 }
 
 /** The habit is the number of jobs of one family that count at a node in a round. */
-function listSingle({ jobs, counted }: Wiring): Case[] {
+function listSingle({ jobs }: Wiring): Case[] {
   const groups = Map.groupBy(
     jobs.filter(({ kind }) => kind !== 'deliver'),
     (job) => `${lineOf(job)} ${job.round}`,
   );
-  // An abandoned attempt counts only in appearance if all that was read of it came out the same in a later attempt.
-  const isRepeatedBy = ({ results }: Job, later: Job): boolean =>
-    results.every(
-      ({ bytes, readers }, place) =>
-        later.results[place]?.bytes === bytes || !readers.some(({ job }) => counted.has(job)),
-    );
-  return Array.from(groups.values(), (all): Case => {
-    const group = all.filter((one) => one === all.at(-1) || !isRepeatedBy(one, all.at(-1)!));
+  return Array.from(groups.values(), (group): Case => {
     const job = group.at(-1)!;
     // A job for each update that arrives runs more often in a round that also takes late ones.
     const isForEachUpdate = group.length > 1 && !isTraining(job) && group.some(({ reads }) => reads.some(isForeign));

@@ -89,7 +89,7 @@ export class WiringWatch {
 
   read(): Wiring {
     const counted = new Set(listStanding(this.#deliveries));
-    for (const { reads } of counted) for (const { value } of reads) counted.add(value.job);
+    for (const { reads } of counted) for (const { value } of reads) counted.add(this.#lineage.findLastMaker(value));
     const jobs = this.#lineage.listJobs().filter((job) => job.isHonest && counted.has(job));
     return {
       jobs,
@@ -117,7 +117,7 @@ export function nameFamily({ kind, note }: Job): string {
 }
 
 /** `the job stepped of round 7 at server-00` */
-export const describeJob = ({ kind, round, node }: Job): string => `the job ${kind} of round ${round} at ${node}`;
+export const describeJob = (job: Job): string => `the job ${nameFamily(job)} of round ${job.round} at ${job.node}`;
 
 /** `"momentum" of the job stepped of round 7 at server-00` */
 export const describeValue = ({ slot, job }: JobValue): string =>

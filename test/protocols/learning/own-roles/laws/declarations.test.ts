@@ -80,6 +80,12 @@ test.each([
   ]);
 });
 
+test('a robust rule weighs equally, and the rows that the role gives it are still judged', async () => {
+  const words = { training: { aggregate: 'average' } };
+  expect(await judge(makeStar([], { weighs: 'equally' }), words)).toEqual([]);
+  expect(await judge(makeStar(['equalWeights'], { weighs: 'rows' }), words)).toHaveLength(1);
+});
+
 test('a rate that falls by chance as much as the learners is not taken for a missing update', async () => {
   const roles = makeStar(['fallingServerRate', 'equalWeights'], { missing: 'renormalise' });
   expect(await judge(roles, { faults: [{ ...faults.lateMissedRound[0], at: 'round 5' }] })).toEqual([]);

@@ -1,7 +1,7 @@
 /** Zeros as first weights give a model the bytes of its update, and equal rows give equal updates. Laws judge as ever. */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runScenario } from 'orrery/testing';
+import { runScenario, searchScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { nameLaw } from '../../../../../src/protocols/learning/own-roles/laws/catalogue.ts';
 import { orreryHere } from '../../../../support/orrery-here.ts';
@@ -64,6 +64,13 @@ test('learners with equal updates break no law, and one that counts twice is sti
   expect(await judge(makeStar(['keepsByArrival']), { faults: faults.slowAnswer })).toEqual([
     expect.stringMatching(/^round 2 counts the update of device-\d+ twice/u),
   ]);
+});
+
+test('a server with momentum may go back to the zeros, and repeat its first rounds', async () => {
+  const roles = makeStar(['momentum', 'rareCheckpoints']);
+  const chaos = { until: '1s', atOnce: { server: 1 }, kinds: ['kill'] };
+  const scenario = makeScenario(roles, { chaos, training: { start } });
+  expect((await searchScenario(scenario, { folder: makeFolder(), roles, runs: 12 })).failure).toBeUndefined();
 });
 
 test('an update that counts twice is still found', async () => {

@@ -75,6 +75,8 @@ test('a declared law is judged through own jobs, or the run fails', async () => 
   expect(listSentences(await runPlain(makeElastic(['acceptsLate'], { staleness: 'none' }), late))).toEqual([
     expect.stringMatching(/update of device-00 for round 4, which was trained from a model that is \d rounds? old/u),
   ]);
+  const discounted = makeElastic(['acceptsLate'], { staleness: { rounds: 9, discounted: true } });
+  expect(listSentences(await runPlain(discounted, late))).toEqual([expect.stringContaining('cannot be judged')]);
   expect(listSentences(await runPlain(makeElastic([], { weighs: 'rows' })))).toEqual([
     'the declared law weighs cannot be judged, because Orrery cannot follow the arithmetic of your own jobs',
   ]);
