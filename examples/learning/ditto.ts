@@ -8,11 +8,8 @@ import { defineStrategy } from 'orrery/ml';
 export default defineStrategy({
   options: { lambda: { default: 0.1, min: 0 } },
   workerState: ['personal'],
-  local({ weights: shared, personal, options: { lambda } }, { minimize, modelGradients, weightedSum }) {
-    const own = minimize(personal, (at, batch) => {
-      const { loss, gradients } = modelGradients(at, batch);
-      return { loss, gradients: weightedSum(gradients, [lambda, at], [-lambda, shared]) };
-    });
+  local({ weights: shared, personal, options: { lambda } }, { minimize, modelGradients }) {
+    const own = minimize(personal, modelGradients, { near: { weights: shared, strength: lambda } });
     return { ...minimize(shared, modelGradients), personal: own.weights };
   },
 });

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../../scenario.schema.json
 name: ditto
 about: Eight workers with different digits train a shared model and a personal one each, while nodes crash or straggle.
 nodes: { worker: 8 }

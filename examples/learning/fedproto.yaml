@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../../scenario.schema.json
 name: fedproto
 about: Six workers with different digits share only prototypes, in PyTorch, while nodes crash or straggle.
 nodes: { worker: 6 }

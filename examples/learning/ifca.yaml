@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../../scenario.schema.json
 name: ifca
 about: Eight workers find out which of two kinds of data each has, while nodes crash or straggle.
 nodes: { worker: 8 }

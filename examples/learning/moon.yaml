@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../../scenario.schema.json
 name: moon
 about: Six workers with different digits train by a contrastive loss in TensorFlow.js, while nodes crash or straggle.
 nodes: { worker: 6 }

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../../scenario.schema.json
 name: newton
 about: Five workers fit a logistic regression by Newton's method, and the aggregator sees only the masked sums.
 nodes: { worker: 5 }

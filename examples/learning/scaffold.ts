@@ -11,11 +11,8 @@ export default defineStrategy({
   sums: ['update', 'change'],
   weighs: 'equally',
   local({ weights: x, c, ci }, { minimize, modelGradients, weightedSum, batchCount, settings }) {
-    const corrected: typeof modelGradients = (at, batch) => {
-      const { loss, gradients } = modelGradients(at, batch);
-      return { loss, gradients: weightedSum(gradients, c, [-1, ci]) };
-    };
-    const { weights: y, loss } = minimize(x, corrected, { optimizer: 'sgd', momentum: 0 });
+    const correction = weightedSum([0, x], c, [-1, ci]);
+    const { weights: y, loss } = minimize(x, modelGradients, { correction, optimizer: 'sgd', momentum: 0 });
     const update = weightedSum(y, [-1, x]);
     const change = weightedSum([-1 / (batchCount * settings.rate), update], [-1, c]);
     return { update, change, loss, ci: weightedSum(change, ci) };

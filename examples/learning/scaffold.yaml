@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../../scenario.schema.json
 name: scaffold
 about: Ten workers with different digits correct their drift by control variates, while nodes crash or straggle.
 nodes: { worker: 10 }

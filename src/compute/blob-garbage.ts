@@ -8,24 +8,34 @@ import { getHeapStatistics } from 'node:v8';
 import { limits } from '../kernel/limits.ts';
 import type { BlobRef } from '../kernel/storage/blobs.ts';
 import { countReusedBytes, reusedBlobBytesMax } from '../kernel/storage/reused-buffers.ts';
-import { collectGarbage, collectYoungGarbage } from '../platform/memory.ts';
+import { collectAndWiden, collectGarbage, collectYoungGarbage } from '../platform/memory.ts';
 
 /** The bytes of blobs between two collections of each kind. */
 export interface Intervals {
   readonly youngBytes: number;
   readonly fullBytes: number;
+  /** How far the heap and its buffers may grow after a full collection; 0 leaves that to V8. */
+  readonly marginBytes: number;
 }
 
 const mebibyte = 1024 * 1024;
 
 /** A task's blobs and scratch buffers mostly die young. */
-export const computeThreadIntervals: Intervals = { youngBytes: 3 * mebibyte, fullBytes: 256 * mebibyte };
+export const computeThreadIntervals: Intervals = {
+  youngBytes: 3 * mebibyte,
+  fullBytes: 256 * mebibyte,
+  marginBytes: 96 * mebibyte,
+};
 
 /** A live node's thread may run for months, and keeps a shared blob alive until it collects. Its heap is small. */
-export const liveThreadIntervals: Intervals = { youngBytes: Infinity, fullBytes: 64 * mebibyte };
+export const liveThreadIntervals: Intervals = { youngBytes: Infinity, fullBytes: 64 * mebibyte, marginBytes: 0 };
 
 /** Results stay in a blob store until they are old. */
-export const eventLoopIntervals: Intervals = { youngBytes: Infinity, fullBytes: 160 * mebibyte };
+export const eventLoopIntervals: Intervals = {
+  youngBytes: Infinity,
+  fullBytes: 160 * mebibyte,
+  marginBytes: 96 * mebibyte,
+};
 
 let isCollectionPlanned = false;
 
@@ -65,7 +75,7 @@ export class BlobGarbage {
     this.#bytesSinceFull += bytes - (countReusedBytes() - this.#reusedBytes);
     this.#reusedBytes = countReusedBytes();
     if (this.#isFullDue()) {
-      collectGarbage();
+      collectAndWiden(this.#intervals.marginBytes);
       this.#bytesSinceFull = 0;
       this.#bytesSinceYoung = 0;
     } else if (this.#bytesSinceYoung >= this.#intervals.youngBytes) {

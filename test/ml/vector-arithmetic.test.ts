@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import {
+  addScaledVectors,
   dimensionsOf,
   pairwiseSquaredDistances,
   squaredDistancesFrom,
@@ -76,4 +77,13 @@ test('no vectors, vectors of several lengths, and weights that do not fit are pr
   expect(() => dimensionsOf(uneven)).toThrow(InvariantViolation);
   expect(() => pairwiseSquaredDistances(uneven)).toThrow(InvariantViolation);
   expect(() => weightedSum([new Float32Array(3)], [1, 2])).toThrow(InvariantViolation);
+});
+
+test.each([1, 2, 3, 4, 9])('a sum of %i scaled vectors is rounded once, in every strip', (count) => {
+  const terms = Array.from({ length: count }, (_, term) => [
+    0.1 - term,
+    Float32Array.from({ length: 700 }, (_zero, at) => (at + 1) / (term + 3)),
+  ]);
+  const expected = terms[0][1].map((_, at) => terms.reduce((sum, [factor, vector]) => sum + factor * vector[at], 0));
+  expect(addScaledVectors(terms)).toEqual(expected);
 });

@@ -2,7 +2,7 @@
  * The kernels of tools/assembly/compression.ts. A vector of any length passes through their memory in blocks, which
  * stay in the cache.
  */
-import { loadWasm } from '../../kernel/compiling/web-assembly.ts';
+import { canRunWasm, loadWasm } from '../../kernel/compiling/web-assembly.ts';
 import { copyFloats } from '../floats.ts';
 import { compressionKernels } from './compression-kernels.ts';
 
@@ -108,4 +108,11 @@ export function greatestMagnitudeOf(vector: Float32Array): number {
     bits = Math.max(bits, kernels.greatestMagnitudeBits(values.byteOffset, count));
   }
   return floatOfBits(bits);
+}
+
+const hasSimd = canRunWasm(compressionKernels);
+
+/** Whether every number of a vector is below `bound` in magnitude. By default, that is whether all are finite. */
+export function isBounded(vector: Float32Array, bound: number = Infinity): boolean {
+  return hasSimd ? greatestMagnitudeOf(vector) < bound : vector.every((value) => Math.abs(value) < bound);
 }

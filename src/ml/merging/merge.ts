@@ -262,7 +262,10 @@ export function applySum(
 /** The mean update of a sum of at least one update. */
 export function meanOf({ sums, samples, samplesUnit = 1 }: PartialSum): Float64Array {
   assert(samples > 0, 'a merge holds at least one update');
-  return sums.map((sum) => sum / ((scale * samples) / samplesUnit));
+  const divisor = (scale * samples) / samplesUnit;
+  const mean = new Float64Array(sums.length);
+  for (let index = 0; index < mean.length; index += 1) mean[index] = sums[index]! / divisor;
+  return mean;
 }
 
 /** The largest float32 below a power of two, as a share of it. */

@@ -6,6 +6,7 @@
  * takes the number's own place. They are whole numbers, so a merge adds them without rounding, also under masks. Every
  * sender uses the same places, so there is no scale to agree on, and none that could betray a sender.
  */
+import { isBounded } from '../compression/workspace.ts';
 import { clearRanges, type Range } from '../models/tensor-kinds.ts';
 import {
   coordinateMax,
@@ -56,18 +57,24 @@ function splitDigits(update: WeightedUpdate, layout: SumLayout): Float32Array {
     numbers.set(update.delta.subarray(offset, offset + length), end);
     end += length;
   }
-  if (!numbers.every((number) => Math.abs(number) < wideMax)) requireMergeable(update, layout.wide);
+  if (!isBounded(numbers, wideMax)) requireMergeable(update, layout.wide);
 
+  // Most numbers have no digit at the highest places, which stay 0.
   const digits = new Float32Array(places.length * numbers.length);
-  for (let index = 0; index < numbers.length; index += 1) {
-    let rest = numbers[index]!;
-    for (let rank = 0; rank < places.length; rank += 1) {
-      const digit = Math.trunc(rest / places[rank]!);
-      rest -= digit * places[rank]!;
-      digits[rank * numbers.length + index] = digit * one;
-    }
+  for (const [rank, place] of places.entries()) {
+    if (!isBounded(numbers, place)) takeDigits(numbers, place, one, digits.subarray(rank * numbers.length));
   }
   return digits;
+}
+
+/** Moves the digit at one place from each number into `digits`. A place is a power of two, so each rest is a float32. */
+function takeDigits(numbers: Float32Array, place: number, one: number, digits: Float32Array): void {
+  const perPlace = 1 / place;
+  for (let index = 0; index < numbers.length; index += 1) {
+    const digit = Math.trunc(numbers[index]! * perPlace);
+    numbers[index] = numbers[index]! - digit * place;
+    digits[index] = digit * one;
+  }
 }
 
 /** The wide numbers, range by range, that the means of their digits stand for. */
@@ -83,9 +90,10 @@ export function joinDigits(digits: Float64Array, layout: SumLayout): Float64Arra
   return layout.wide.map(({ length }) => numbers.subarray(end, (end += length)));
 }
 
-/** Some coordinates of an update as it enters a sum. They are a copy only if wide numbers or digits are among them. */
+/** Some coordinates of an update as it enters a sum. They are a copy only if wide numbers are among them, or the first digits. */
 function cutChunk(delta: Float32Array, digits: Float32Array, { wide }: SumLayout, chunk: Range): Float32Array {
   const end = chunk.offset + chunk.length;
+  if (chunk.offset >= delta.length) return digits.subarray(chunk.offset - delta.length, end - delta.length);
   const plain = delta.subarray(chunk.offset, end);
   const overlaps = wide
     .filter(({ offset, length }) => offset < end && offset + length > chunk.offset)

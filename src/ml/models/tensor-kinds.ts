@@ -5,6 +5,7 @@
  * A tensor with `trainable: false` and no kind may be frozen or a statistic. It is treated in a way that is right for
  * both: it travels exactly, moves only where workers move it, and is not released under differential privacy.
  */
+import { addScaledVectors } from '../vector-arithmetic.ts';
 import { tensorsOf, type ListedTensor, type Model, type PlacedTensor } from './models.ts';
 
 /** Consecutive coordinates of a vector. */
@@ -165,13 +166,19 @@ export function settleModel(
 export function computeUpdate(model: Model, before: Float32Array, after: Float32Array): Float32Array {
   return encodeDifference(
     untrainedTensorsOf(model),
-    after.map((weight, index) => weight - before[index]!),
+    addScaledVectors([
+      [1, after],
+      [-1, before],
+    ]),
   );
 }
 
 /** The weights after an update. */
 export function applyUpdate(model: Model, before: Float32Array, update: Float32Array): Float32Array {
-  const after = before.map((weight, index) => weight + update[index]!);
+  const after = addScaledVectors([
+    [1, before],
+    [1, update],
+  ]);
   return settleModel(model, before, after, () => update);
 }
 

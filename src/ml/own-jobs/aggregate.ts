@@ -2,10 +2,12 @@
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import { warnOnce } from '../../kernel/user-code/user-calls.ts';
+import { isBounded } from '../compression/workspace.ts';
 import type { WeightedUpdate } from '../merging/merge.ts';
 import { refusalOf, scoresModels, type RobustRule } from '../rules/aggregation-rule.ts';
 import { excessOf } from '../rules/rule-work.ts';
 import { ruleOfRound } from '../tasks/rule-merging.ts';
+import { addScaledVectors } from '../vector-arithmetic.ts';
 import type { OwnJobInput } from './job-input.ts';
 import {
   checkTensors,
@@ -30,12 +32,8 @@ export interface AggregatePart<Tensor = PlainTensor> {
 
 /** The weighted mean in floats. A merge sums integers and so takes only ±64, which features and logits can exceed. */
 function computeMean(parts: readonly WeightedUpdate[]): Float32Array {
-  const sums = new Float64Array(parts[0]!.delta.length);
   const total = parts.reduce((sum, { samples }) => sum + samples, 0);
-  for (const { delta, samples } of parts) {
-    for (let at = 0; at < sums.length; at += 1) sums[at]! += (samples / total) * delta[at]!;
-  }
-  return new Float32Array(sums);
+  return addScaledVectors(parts.map(({ delta, samples }) => [samples / total, delta]));
 }
 
 const listShapes = ({ tensors }: AggregatePart): Shapes => mapNamed(tensors, ({ shape }) => shape);
@@ -90,7 +88,7 @@ export function aggregateTensors(
 
   const usable = fitting
     .map(({ from, tensors, samples }) => ({ worker: from, samples, delta: joinTensors(tensors) }))
-    .filter(({ delta }) => delta.every(Number.isFinite));
+    .filter(({ delta }) => isBounded(delta));
   if (usable.length === 0 || refusalOf(rule, usable.length) !== undefined) return undefined;
 
   const numbers = countNumbers(shapes);

@@ -51,7 +51,7 @@ export function makeUnlabelledDataset(
 function readStoredRows({ model, party }: OwnJobInput, rows: BlobRef, context: TaskContext): Dataset {
   const what = 'the rows of the job';
   if (party === undefined) return readDataset(model as DataModel, rows, what, context);
-  const stored = decodeDataset(context.read(rows), what);
+  const stored = decodeDataset(context.read(rows), what, rows.blob);
   // A party without columns has one of zeros in its share.
   return party.columns.length === 0 ? selectColumns(stored, []) : stored;
 }

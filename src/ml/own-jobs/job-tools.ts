@@ -1,4 +1,5 @@
 /** What the function of a user's job gets as its second argument. */
+import type { Value } from '../../kernel/codec.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import type { TaskContext } from '../../kernel/node/tasks.ts';
 import { checkAnswer, isObject } from '../../kernel/user-code/user-calls.ts';
@@ -7,6 +8,7 @@ import type { Dataset } from '../data/dataset.ts';
 import { untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { streamOf, type Stream } from '../streams.ts';
 import { aggregateTensors, type AggregatePart } from './aggregate.ts';
+import { addGradientTerms, checkTerms, type GradientTerms } from './gradient-terms.ts';
 import type { OwnJobInput } from './job-input.ts';
 import { listBatches, listInputsOfJob, selectRows, type JobRows } from './job-rows.ts';
 import { changeSettings, makeOptimizer, type OptimizerSettings, type OptimizerStep } from './named-optimizer.ts';
@@ -14,9 +16,10 @@ import {
   computeModelGradients,
   computeModelOutputs,
   drawModelWeights,
+  minimizeModelLoss,
   type LossAndGradients,
 } from './scenario-model.ts';
-import { addTerms, mapNamed, type Named, type PlainTensor, type Term } from './tensors.ts';
+import { addTerms, checkTensors, mapNamed, type Named, type PlainTensor, type Term } from './tensors.ts';
 
 /** The second argument of a job's function. Its members need no `this`, so they can be destructured. */
 export interface JobTools<Tensor = PlainTensor> {
@@ -46,11 +49,14 @@ export interface JobTools<Tensor = PlainTensor> {
   readonly batchAt: (index: number) => JobRows<Tensor>;
   /** Makes a new optimiser with the scenario's settings, or with some of them changed. */
   readonly optimizer: (changes?: Partial<OptimizerSettings>) => OptimizerStep<Tensor>;
-  /** Takes one step of a new optimiser for each batch. The `loss` that it gives is the mean over the steps. */
+  /**
+   * Takes one step of a new optimiser for each batch. The `loss` that it gives is the objective's mean over the steps. With
+   * `modelGradients` itself as the objective, it has the speed of the built-in training.
+   */
   readonly minimize: (
     from: Named<Tensor>,
     objective: (weights: Named<Tensor>, batch: JobRows<Tensor>) => LossAndGradients<Tensor>,
-    changes?: Partial<OptimizerSettings>,
+    changes?: Partial<OptimizerSettings> & GradientTerms<Tensor>,
   ) => { readonly weights: Named<Tensor>; readonly loss: number };
   /** The loss of the scenario's `model` on a batch, with its gradients. */
   readonly modelGradients: (
@@ -90,6 +96,8 @@ export interface ToolSource {
   readonly input: OwnJobInput;
   /** Undefined for a job without rows. */
   readonly data: Dataset | undefined;
+  /** All that decides `data`, where the input names no blob of rows. */
+  readonly rowsOrigin?: Value | undefined;
   /** Undefined if the function may read the labels. */
   readonly whyNoLabels: string | undefined;
   readonly context: TaskContext;
@@ -101,7 +109,7 @@ export interface ToolSource {
 
 type RowTools = Pick<JobTools, 'rows' | 'batches' | 'batchCount' | 'batchAt'>;
 
-function makeRowTools({ input, data, whyNoLabels }: ToolSource): RowTools {
+function makeRowTools({ data, whyNoLabels }: ToolSource, chosenRows: readonly Uint32Array[]): RowTools {
   const requireRows = (): Dataset => {
     if (data === undefined) throw new Error("this job has no rows: give it the part on: 'train'");
     return data;
@@ -110,7 +118,6 @@ function makeRowTools({ input, data, whyNoLabels }: ToolSource): RowTools {
     const rows = selectRows(requireRows(), chosen);
     return whyNoLabels === undefined ? rows : hideLabels(rows, whyNoLabels);
   };
-  const chosenRows = listBatches(input, data?.labels.length ?? 0);
   return {
     rows: () => select(),
     batchCount: chosenRows.length,
@@ -158,14 +165,23 @@ function makeStepTools(
 
 /** The tools for one call of a job's function. */
 export function makeJobTools(source: ToolSource): JobTools {
-  const { name, input, context } = source;
+  const { name, input, data, whyNoLabels, context } = source;
   const { optimizer: optimizerName = 'sgd', rate, momentum, weightDecay = 0, batch } = input.settings;
   const settings = Object.freeze({ optimizer: optimizerName, rate, momentum, weightDecay, batch });
   const random = makeJobStream(name, input);
-  const rowTools = makeRowTools(source);
+  const batches = listBatches(input, data?.labels.length ?? 0);
+  const rowTools = makeRowTools(source, batches);
   const { optimizer, modelGradients } = makeStepTools(input, settings, random);
 
-  const minimize: JobTools['minimize'] = (from, objective, changes) => {
+  const minimize: JobTools['minimize'] = (from, objective, { correction, near, ...changes } = {}) => {
+    const start = checkTensors(from, 'the weights');
+    const terms = checkTerms({ correction, near }, start);
+    const hasWholeRows = data !== undefined && whyNoLabels === undefined && input.party === undefined;
+    if (objective === modelGradients && hasWholeRows && batches.length > 0) {
+      const options = { ...changeSettings(settings, changes), ...terms };
+      return minimizeModelLoss(input, start, options, { data, batches, random });
+    }
+
     const step = optimizer(changes);
     let weights = from;
     let lossSum = 0;
@@ -174,7 +190,7 @@ export function makeJobTools(source: ToolSource): JobTools {
       if (!isObject(found) || typeof found.loss !== 'number') {
         throw new Error('the objective of minimize must return { loss, gradients }, with a number as its loss');
       }
-      weights = step(weights, found.gradients);
+      weights = step(weights, addGradientTerms(found.gradients, terms, { start, weights }));
       lossSum += found.loss;
     }
     return { weights, loss: lossSum / Math.max(1, rowTools.batchCount) };

@@ -4,7 +4,9 @@
  * That file cannot be reused here. It computes in the kernels' memory, which holds only one network at a time, and a
  * user's loop may need that memory to compute the scenario's model between two steps.
  */
+import { isBounded } from '../compression/workspace.ts';
 import { adamSchedule, beta1, beta2, optimizerNames } from '../training/optimizer.ts';
+import { addScaledVectors } from '../vector-arithmetic.ts';
 import { checkTensors, formatShape, mapNamed, type Named, type PlainTensor } from './tensors.ts';
 
 /** How an optimiser takes its steps. */
@@ -42,6 +44,13 @@ function moveBySgd(
 }
 
 function makeSgdMove(settings: OptimizerSettings, length: number): Move {
+  if (settings.momentum === 0 && settings.weightDecay === 0) {
+    return (weights, gradients) =>
+      addScaledVectors([
+        [1, weights],
+        [-settings.rate, gradients],
+      ]);
+  }
   const velocities = new Float32Array(length);
   return (weights, gradients) => moveBySgd(weights, gradients, velocities, settings);
 }
@@ -83,10 +92,9 @@ export function changeSettings(
   return { optimizer, rate, momentum, weightDecay };
 }
 
-function requireFiniteGradient(name: string, values: Float32Array): void {
-  let sum = 0;
-  for (let at = 0; at < values.length; at += 1) sum += values[at]!;
-  if (Number.isFinite(sum)) return;
+/** Throws unless all numbers of a gradient, or of weights that have followed one, are finite. */
+export function requireFiniteGradient(name: string, values: Float32Array): void {
+  if (isBounded(values)) return;
   const causes = 'a norm, root or logarithm of 0 needs a small constant, and a training that diverges a lower rate';
   throw new Error(`the gradient of ${name} is not finite: ${causes}`);
 }

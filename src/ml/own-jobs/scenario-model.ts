@@ -2,12 +2,16 @@
 import type { Dataset } from '../data/dataset.ts';
 import { firstWeights, seedOfFurtherWeights } from '../models/first-weights.ts';
 import { sizeOf } from '../models/layers.ts';
-import type { DataModel } from '../models/models.ts';
+import { tensorsOf, type DataModel } from '../models/models.ts';
 import { untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import type { Stream } from '../streams.ts';
 import { loadModel, outputsOf } from '../training/local-training.ts';
+import { optimizerOf } from '../training/optimizer.ts';
+import type { DataDescription } from '../training/trainer-calls.ts';
+import type { CheckedTerms } from './gradient-terms.ts';
 import type { OwnJobInput } from './job-input.ts';
 import { makeUnlabelledDataset, type JobRows } from './job-rows.ts';
+import { requireFiniteGradient, type OptimizerSettings } from './named-optimizer.ts';
 import {
   checkTensor,
   checkTensors,
@@ -27,25 +31,31 @@ export interface LossAndGradients<Tensor = PlainTensor> {
   readonly gradients: Named<Tensor>;
 }
 
-/** Checks what the user's function has given, and converts it to the arguments of the built-in training. */
-function readArguments(
-  { model, data }: OwnJobInput,
-  givenWeights: Named,
-  givenX: PlainTensor,
-): { readonly model: DataModel; readonly weights: Float32Array; readonly rows: Dataset } {
+/** Checks the weights that the user's function has given, and joins them as the built-in training takes them. */
+function readWeights({ model, data }: OwnJobInput, given: Named): Float32Array {
   if (model.name === 'process') throw new Error('the model is that of a trainer: write this job as a function of it');
   if (data === null) throw new Error('the quadratic model takes no rows: choose another model');
 
-  const named = checkTensors(givenWeights, 'the weights');
+  const named = checkTensors(given, 'the weights');
   const shapes = mapNamed(named, ({ shape }) => shape);
   const difference = findShapeDifference(shapes, listShapesOfModel(model), 'the model');
   if (difference !== undefined) throw new Error(`the weights have ${difference}`);
+  return joinTensors(named);
+}
 
+/** Checks what the user's function has given, and converts it to the arguments of the built-in training. */
+function readArguments(
+  input: OwnJobInput,
+  givenWeights: Named,
+  givenX: PlainTensor,
+): { readonly model: DataModel; readonly weights: Float32Array; readonly rows: Dataset } {
+  const weights = readWeights(input, givenWeights);
+  const { model, data } = input as OwnJobInput & { readonly data: DataDescription };
   const x = checkTensor(givenX, 'x');
   if (x.shape.length < 2 || sizeOf(x.shape.slice(1)) !== sizeOf(data.shape)) {
     throw new Error(`x has the shape ${formatShape(x.shape)}, and the model takes rows of ${formatShape(data.shape)}`);
   }
-  return { model: model as DataModel, weights: joinTensors(named), rows: makeUnlabelledDataset(data, x.values) };
+  return { model: model as DataModel, weights, rows: makeUnlabelledDataset(data, x.values) };
 }
 
 function copyLabels({ values }: PlainTensor, { labels, targets, classes }: Dataset): void {
@@ -90,6 +100,38 @@ export function computeModelGradients(
       { shape, values: after.slice(offset, offset + length) },
     ]);
     return { loss: lossSum / count, gradients, statistics: Object.fromEntries(statistics) };
+  } finally {
+    loaded.memory.free();
+  }
+}
+
+/** The batches of a job, and the generator of its dropout. */
+export type Batches = { readonly data: Dataset; readonly batches: readonly Uint32Array[]; readonly random: Stream };
+
+/**
+ * Takes one step on the model's own loss for each batch, as the built-in training does. The model stays in the kernels'
+ * memory for all steps. There must be a batch.
+ */
+export function minimizeModelLoss(
+  input: OwnJobInput,
+  from: Named,
+  { correction, ...settings }: OptimizerSettings & CheckedTerms,
+  { data, batches, random }: Batches,
+): { readonly weights: Named; readonly loss: number } {
+  const start = readWeights(input, from);
+  const model = input.model as DataModel;
+  const loaded = loadModel(model, start, data, batches[0]!.length);
+  try {
+    const options = { ...settings, correction: correction && joinTensors(correction) };
+    const move = optimizerOf(loaded, tensorsOf(model), start, options);
+    let lossSum = 0;
+    for (const samples of batches) {
+      lossSum += loaded.gradient(samples, random).lossSum / samples.length;
+      move();
+    }
+    const weights = splitTensors(loaded.memory.floatsAt(loaded.parameters, start.length), listShapesOfModel(model));
+    for (const [name, { values }] of Object.entries(weights)) requireFiniteGradient(name, values);
+    return { weights, loss: lossSum / batches.length };
   } finally {
     loaded.memory.free();
   }

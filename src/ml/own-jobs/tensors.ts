@@ -8,9 +8,11 @@ import { limits } from '../../kernel/limits.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import { isBlobRef, type BlobRef } from '../../kernel/storage/blobs.ts';
 import { describeValue, isObject } from '../../kernel/user-code/user-calls.ts';
+import { isBounded } from '../compression/workspace.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { sizeOf } from '../models/layers.ts';
 import { tensorsOf, type Model } from '../models/models.ts';
+import { addScaledVectors } from '../vector-arithmetic.ts';
 
 /** A tensor as a plain array. The last axis changes fastest, as in NumPy. */
 export interface PlainTensor {
@@ -179,6 +181,7 @@ export class NotFiniteResult extends ResultRefused {}
 
 /** Throws `ResultRefused` for a value that is not finite, or that an integer tensor cannot hold. */
 export function requireSoundValues({ values, isInteger = false }: PlainTensor, what: string): void {
+  if (!isInteger && isBounded(values)) return;
   for (let at = 0; at < values.length; at += 1) {
     const value = values[at]!;
     if (!Number.isFinite(value)) {
@@ -235,12 +238,8 @@ export function addTerms(...terms: readonly Term[]): Named {
     const difference = findShapeDifference(shapesOf(term), shapesOf(first), 'the first term');
     if (difference !== undefined) throw new ResultRefused(`a term of weightedSum with ${difference}`);
   }
-  return mapNamed(first.tensors, ({ shape, values: { length } }, name) => {
-    const sums = new Float64Array(length);
-    for (const { factor, tensors } of weighed) {
-      const { values } = tensors[name]!;
-      for (let at = 0; at < length; at += 1) sums[at]! += factor * values[at]!;
-    }
-    return { shape, values: new Float32Array(sums) };
-  });
+  return mapNamed(first.tensors, ({ shape }, name) => ({
+    shape,
+    values: addScaledVectors(weighed.map(({ factor, tensors }) => [factor, tensors[name]!.values] as const)),
+  }));
 }

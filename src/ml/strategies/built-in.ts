@@ -1,4 +1,5 @@
 /** The built-in strategies, written as a user would write them (definition.ts). */
+import { addScaledVectors as add } from '../vector-arithmetic.ts';
 import { defineStrategy, type StrategyDefinition, type StrategyOption } from './definition.ts';
 
 const fraction = (value: number): StrategyOption => ({ default: value, min: 0, max: 1 });
@@ -87,15 +88,37 @@ const scaffold = defineStrategy({
   workerState: ['control'],
   reports: true,
   beforeTraining: ({ broadcast, state }) => ({
-    correction: broadcast.map((common, index) => common - state.control[index]!),
+    correction: add([
+      [1, broadcast],
+      [-1, state.control],
+    ]),
   }),
   afterTraining({ update, broadcast, state, rate, steps, momentum, options }) {
     const reach = rate * effectiveSteps(steps, momentum);
     // A worker that did not move has learned nothing about its gradient.
-    const change = update.map((moved, index) => (reach === 0 ? 0 : -moved / reach - broadcast[index]!));
+    const change =
+      reach === 0
+        ? new Float32Array(update.length)
+        : add([
+            [-1 / reach, update],
+            [-1, broadcast],
+          ]);
+    const { repair } = options;
     return {
-      report: state.control.map((own, index) => change[index]! + options.repair * (own - broadcast[index]!)),
-      state: { control: state.control.map((own, index) => own + change[index]!) },
+      report:
+        repair === 0
+          ? change
+          : add([
+              [1, change],
+              [repair, state.control],
+              [-repair, broadcast],
+            ]),
+      state: {
+        control: add([
+          [1, state.control],
+          [1, change],
+        ]),
+      },
     };
   },
   serverStep: ({ weights, update, report, state, rate, share }) => ({

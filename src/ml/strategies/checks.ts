@@ -5,6 +5,7 @@
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
 import { asyncMistake, isPromise } from '../../kernel/user-code/user-calls.ts';
+import { isBounded } from '../compression/workspace.ts';
 import { optimizerNames } from '../training/optimizer.ts';
 import type { StrategyDefinition, StrategyTensor } from './definition.ts';
 import { hasTwoFunctions } from './two-functions.ts';
@@ -144,6 +145,7 @@ export class Answer {
     if (!isList(value) || value.length !== count) {
       return this.#refuse(`${described(value)} as ${what}`, `${count} numbers, one for each parameter of the model`);
     }
+    if (value instanceof Float32Array && isBounded(value, bound)) return value.slice();
     const vector = new Float32Array(count);
     for (let index = 0; index < count; index += 1) {
       const number = value[index];

@@ -135,7 +135,8 @@ function receiveSums({ strategy, model, count = 1 }: Input, means: Float64Array,
   const multiply = (factor: number): Values =>
     Object.fromEntries(
       placeSums(strategy.algorithm, model).map((sum) => {
-        const numbers = means.subarray(sum.offset, sum.offset + sum.length).map((mean) => factor * mean);
+        const numbers = means.slice(sum.offset, sum.offset + sum.length);
+        for (let at = 0; at < numbers.length; at += 1) numbers[at] = factor * numbers[at]!;
         return [sum.name, shapeSum(sum, numbers, model)];
       }),
     );

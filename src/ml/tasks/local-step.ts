@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { scaleChange } from '../attacks/backdoor.ts';
+import { isBounded } from '../compression/workspace.ts';
 import { encodeDataset, type Dataset } from '../data/dataset.ts';
 import { wideMax } from '../merging/merge.ts';
 import { type Model, type DataModel } from '../models/models.ts';
@@ -31,6 +32,7 @@ import { evaluateLocally } from '../training/local-training.ts';
 import { PersonalScore } from '../training/personal-scores.ts';
 import { evaluateByProcess } from '../training/trainer-calls.ts';
 import type { TrainerReport } from '../training/trainer-reports.ts';
+import { addScaledVectors } from '../vector-arithmetic.ts';
 import { encodeUpdate, readTrainingRows, type Kept, type TrainResult } from './local-training.ts';
 import {
   callStart,
@@ -71,7 +73,10 @@ function readUpdate(fields: Values, input: Input, context: TaskContext): Float32
   const before = readVector(model, input.weights, 'weights', context);
   const update =
     fields['update'] === undefined
-      ? readModelShaped(fields['weights'], 'weights', model, before).map((weight, at) => weight - before[at]!)
+      ? addScaledVectors([
+          [1, readModelShaped(fields['weights'], 'weights', model, before)],
+          [-1, before],
+        ])
       : readModelShaped(fields['update'], 'update', model);
   return backdoor === undefined ? update : scaleChange(model, new Float32Array(update.length), update, backdoor.factor);
 }
@@ -97,7 +102,7 @@ function writeSums(
   const vectors = placeSums(input.strategy.algorithm, model).map((sum) => {
     if (sum.name === 'update') return encodeUpdate(input, readUpdate(fields, input, context), samples);
     const values = readSum(sum, fields[sum.name], model);
-    if (values.every((value) => Math.abs(value) < wideMax)) return values;
+    if (isBounded(values, wideMax)) return values;
     throw new ResultRefused(`a number from 2^64 on in ${sum.name}, which no sum holds`);
   });
   const kept = applyMomentum(input, vectors[0]!, context);
@@ -198,7 +203,9 @@ export function runLocal(input: Input, context: TaskContext): TrainResult {
   // The function may change what it is given, and a value that it does not return must stay as it was.
   const values = { ...copyValues(given), worker, isStateLost };
 
-  const done = callStrategy('local', input, { values, rows: data, worker, settings }, context, (result) => {
+  const { shard, labels = null, backdoor = null, heldOut: share = 0, seed } = input;
+  const rowsOrigin = shard === null ? undefined : [shard.blob, labels, backdoor, share, seed];
+  const done = callStrategy('local', input, { values, rows: data, rowsOrigin, worker, settings }, context, (result) => {
     const fields = readResult(result, algorithm);
     const samples = countSamples(fields, dealt);
     const sent = sendsReplies(strategy)

@@ -44,6 +44,7 @@ export interface CallBasis {
 
 /** What a call has beyond its basis. The defaults are those of the server, which has no rows. */
 export interface CallParts extends Partial<Pick<OwnJobInput, 'worker' | 'settings' | 'rule'>> {
+  readonly rowsOrigin?: ToolSource['rowsOrigin'];
   readonly values?: Values;
   readonly rows?: Dataset | null;
   /** Is called when the tool `aggregate` applies another rule than the mean. */
@@ -85,7 +86,7 @@ const serverSettings = { epochs: 1, batch: 1, rate: 0, momentum: 0 };
 export function callStrategy<Read>(
   name: FunctionName,
   basis: CallBasis,
-  { values, rows, onRule = () => {}, ...parts }: CallParts,
+  { values, rows, rowsOrigin, onRule = () => {}, ...parts }: CallParts,
   context: TaskContext,
   read: (result: unknown) => Read,
 ): Read {
@@ -113,6 +114,7 @@ export function callStrategy<Read>(
     context,
     onRule,
     data: rows ?? undefined,
+    rowsOrigin,
     values: { ...values, options: { ...strategy.options } },
     whyNoLabels: name === 'predict' ? 'predict gets no labels' : undefined,
   };

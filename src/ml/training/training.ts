@@ -133,11 +133,32 @@ export function samplesOfSteps(samples: number, batch: number, steps: number, ke
   for (let filled = 0; filled < chosen.length;) {
     const pass = Math.floor((first + filled) / samples);
     const from = (first + filled) % samples;
-    const part = sampleOrder(samples, { ...key, round: pass }, 0).subarray(from, from + chosen.length - filled);
+    const part = recallPass(samples, { ...key, round: pass }).subarray(from, from + chosen.length - filled);
     chosen.set(part, filled);
     filled += part.length;
   }
   return chosen;
+}
+
+/** The latest pass of each worker, the least recently used first. All passes together have at most this many rows, and a
+ * short one counts as 1,024. */
+const passes = new Map<string, { readonly pass: number; readonly order: Uint32Array }>();
+const passRowsMax = 8 * 1_024 * 1_024;
+let passRowCount = 0;
+
+/** The order of one pass. It is kept, because a round of a few steps would otherwise shuffle the whole shard again. */
+function recallPass(samples: number, key: OrderKey): Uint32Array {
+  const name = JSON.stringify([samples, key.seed, key.worker, key.tag]);
+  const known = passes.get(name);
+  const order = known?.pass === key.round ? known.order : sampleOrder(samples, key, 0);
+  if (!passes.delete(name)) passRowCount += Math.max(samples, 1_024);
+  passes.set(name, { pass: key.round, order });
+  for (const [oldest, kept] of passes) {
+    if (passRowCount <= passRowsMax || oldest === name) break;
+    passes.delete(oldest);
+    passRowCount -= Math.max(kept.order.length, 1_024);
+  }
+  return order;
 }
 
 /** The random stream for one worker's dropout in one round. */

@@ -8,12 +8,24 @@ import type { Script } from 'node:vm';
 import { hasStore, readEntry, fileStampOf, writeEntry } from './store.ts';
 
 const { readFileSync } = process.getBuiltinModule('node:fs');
-const { cachedDataVersionTag } = process.getBuiltinModule('node:v8');
+const { cachedDataVersionTag, setFlagsFromString } = process.getBuiltinModule('node:v8');
 const vm = process.getBuiltinModule('node:vm');
+
+/**
+ * By default, buffers count against the small margin of a heap, so that dead tensors make V8 mark the whole heap several
+ * times a round. With `separate`, they have a limit of their own in all threads, of up to three times those that are alive.
+ * That holds for the rest of the process, so bytecode is stored apart for each of the two settings.
+ */
+export const bufferLimitFlags = {
+  separate: '--external-memory-accounted-in-global-limit --external-memory-max-growing-factor=3',
+  usual: '--no-external-memory-accounted-in-global-limit --external-memory-max-growing-factor=1.3',
+} as const;
 
 interface Compiled {
   readonly script: Script;
   readonly name: string;
+  /** It names the flags under which the script was compiled. */
+  readonly key: string;
   readonly stamp: string;
   storedBytes: number;
 }
@@ -26,13 +38,14 @@ const keyOf = (name: string): string => `bytecode ${cachedDataVersionTag()} ${na
 
 /** The value of a script. Stack traces show `name`, and `stamp` must change with the text. Throws a `SyntaxError`. */
 export function evaluateScript(text: string, name: string, stamp: string): unknown {
-  const cachedData = readEntry(keyOf(name), stamp);
+  const key = keyOf(name);
+  const cachedData = readEntry(key, stamp);
   const script = new vm.Script(text, { filename: name, cachedData });
   const storedBytes = script.cachedDataRejected === false ? cachedData!.length : 0;
-  compiled.push({ script, name, stamp, storedBytes });
+  compiled.push({ script, name, key, stamp, storedBytes });
   if (storedBytes === 0 && hasStore && !hasMissed) {
     hasMissed = true;
-    process.once('exit', () => compiled.forEach(storeBytecode));
+    process.once('exit', storeAtExit);
   }
   return script.runInThisContext();
 }
@@ -42,12 +55,22 @@ export function storeMissingBytecode(): void {
   if (hasMissed) compiled.filter(({ storedBytes }) => storedBytes === 0).forEach(storeBytecode);
 }
 
+/** The next process loads each script under the same flags as this one did. */
+function storeAtExit(): void {
+  compiled.forEach(storeBytecode);
+  const ofOtherFlags = compiled.filter(({ name, key }) => key !== keyOf(name));
+  if (ofOtherFlags.length === 0 || !process.getBuiltinModule('node:worker_threads').isMainThread) return;
+  setFlagsFromString(bufferLimitFlags.usual);
+  ofOtherFlags.forEach(storeBytecode);
+}
+
 function storeBytecode(entry: Compiled): void {
+  if (entry.key !== keyOf(entry.name)) return;
   const bytes = entry.script.createCachedData();
   // V8 drops the bytecode of functions that have not run for a while.
   if (bytes.length <= entry.storedBytes) return;
   entry.storedBytes = bytes.length;
-  writeEntry(keyOf(entry.name), entry.stamp, bytes);
+  writeEntry(entry.key, entry.stamp, bytes);
 }
 
 /** The exports of a library that is one UMD file. `dependencies` has what it requires, by name. */

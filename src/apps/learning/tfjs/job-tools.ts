@@ -70,6 +70,7 @@ export function makeTfjsTools(tools: JobTools): TfjsTools {
     'aggregate before the loss is computed',
     tools.aggregate,
   );
+  const modelGradients: TfjsTools['modelGradients'] = convertTool('modelGradients', writeModel, tools.modelGradients);
   const batchAt = (index: number): JobRows<tf.Tensor> => {
     limitMemory();
     return convertRows(tools.batchAt(index));
@@ -87,12 +88,13 @@ export function makeTfjsTools(tools: JobTools): TfjsTools {
     gradients,
     optimizer: (changes) => convertTool('the step of an optimiser', writeSteps, tools.optimizer(changes)),
     minimize(from, objective, changes) {
-      const result = tools.minimize(toPlain(from), makePlainObjective(objective), changes);
+      const plainObjective = objective === modelGradients ? tools.modelGradients : makePlainObjective(objective);
+      const result = tools.minimize(toPlain(from), plainObjective, toPlain(changes));
       // The objective may use any tensor of an outer gradient.
-      const inputs = [from, listOpenSources()];
+      const inputs = [from, changes, listOpenSources()];
       return markUndifferentiable(toTensors(result), inputs, 'minimize', `${writeSteps}, or call it before the loss`);
     },
-    modelGradients: convertTool('modelGradients', writeModel, tools.modelGradients),
+    modelGradients,
     modelOutputs: convertTool('modelOutputs', writeModel, tools.modelOutputs),
     aggregate: (parts) => aggregate([...parts]),
     weightedSum: convertTool(

@@ -3,6 +3,7 @@
 /// <reference types="@tensorflow/tfjs-core/dist/public/chained_ops/register_all_chained_ops.js" preserve="true" />
 import type { Scalar, Tensor } from '@tensorflow/tfjs-core';
 import type { JobMaker } from '../../../actors/learning/own-roles/own-job-types.ts';
+import type { GradientTerms } from '../../../ml/own-jobs/gradient-terms.ts';
 import type { JobRows } from '../../../ml/own-jobs/job-rows.ts';
 import type { JobTools } from '../../../ml/own-jobs/job-tools.ts';
 import type { OptimizerSettings } from '../../../ml/own-jobs/named-optimizer.ts';
@@ -30,7 +31,7 @@ export interface TfjsTools extends Omit<JobTools<Tensor>, 'minimize'> {
       weights: Named<Tensor>,
       batch: JobRows<Tensor>,
     ) => Tensor | { readonly loss: Tensor | number; readonly gradients: Named<Tensor> },
-    changes?: Partial<OptimizerSettings>,
+    changes?: Partial<OptimizerSettings> & GradientTerms<Tensor>,
   ) => { readonly weights: Named<Tensor>; readonly loss: number };
 }
 

@@ -15,12 +15,19 @@ async function eventOf(parts, given = {}, words = {}) {
   return events[0];
 }
 
-const descend = job('descended', {
-  on: 'train',
-  takes: { weights: Vector },
-  gives: { weights: Vector, loss: Schema.Finite },
-  run: ({ weights }, { minimize, modelGradients }) => minimize(weights, modelGradients),
-});
+const makeDescent = (name, train) =>
+  job(name, {
+    on: 'train',
+    takes: { weights: Vector },
+    gives: { weights: Vector, loss: Schema.Finite },
+    run: ({ weights }, tools) => train(weights, tools),
+  });
+
+/** The first stays in the kernels for all steps, and the second takes each step on copies. */
+const descend = makeDescent('descended', (weights, { minimize, modelGradients }) => minimize(weights, modelGradients));
+const descendByCopies = makeDescent('copied', (weights, { minimize, modelGradients }) =>
+  minimize(weights, (at, batch) => modelGradients(at, batch)),
+);
 
 describe('the tools', () => {
   test.for([
@@ -39,14 +46,51 @@ describe('the tools', () => {
   ])('minimize over modelGradients gives the weights of fit for %j and %j', async ([training, settings]) => {
     const keep = (name) => (done, node) => deliver(node, { round: 1, name, weights: done.weights });
     const start = (node) => {
-      for (const begin of [descend, fit]) begin(node, { round: 1, weights: first(node), ...settings });
+      for (const begin of [descend, descendByCopies, fit]) begin(node, { round: 1, weights: first(node), ...settings });
       keep('first')({ weights: first(node) }, node);
     };
-    const on = { descended: keep('own'), fitted: keep('built-in') };
-    const { run } = await runOwnJobs({ jobs: [descend], start, on, count: 5 }, { training });
+    const on = { descended: keep('own'), copied: keep('copied'), fitted: keep('built-in') };
+    const { run } = await runOwnJobs({ jobs: [descend, descendByCopies], start, on, count: 7 }, { training });
     const read = (name) => weightsIn(run.execution.outcome.namedModelFiles.get(name));
     expect(distanceOf(read('own'), read('first'))).toBeGreaterThan(0.005);
-    expect(distanceOf(read('own'), read('built-in'))).toBeLessThan(2e-6);
+    for (const name of ['own', 'copied']) expect(distanceOf(read(name), read('built-in'))).toBeLessThan(2e-6);
+  });
+
+  test.for(['sgd', 'adam'])('correction and near are the terms that a loop of %s adds by hand', async (optimizer) => {
+    const run = ({ weights }, { minimize, modelGradients, weightedSum, drawWeights }) => {
+      const [correction, point] = [weightedSum([0.1, drawWeights(1)]), drawWeights(2)];
+      const terms = { correction, near: { weights: point, strength: 0.5 } };
+      const byHand = minimize(weights, (at, batch) => {
+        const { loss, gradients } = modelGradients(at, batch);
+        return { loss, gradients: weightedSum(gradients, correction, [0.5, at], [-0.5, point]) };
+      });
+      const others = [
+        minimize(weights, modelGradients, terms),
+        minimize(weights, (at, batch) => modelGradients(at, batch), terms),
+        minimize(weights, modelGradients),
+      ];
+      const measure = (other) => {
+        const differences = Object.values(weightedSum(other.weights, [-1, byHand.weights]));
+        return Math.max(...differences.flatMap(({ values }) => [...values].map(Math.abs)));
+      };
+      return { distances: others.map(measure) };
+    };
+    const own = job('ran', { on: 'train', takes: { weights: Vector }, gives: { distances: Numbers }, run });
+    const start = (node) => own(node, { round: 1, weights: first(node) });
+    const { events } = await runOwnJobs({ jobs: [own], start }, { training: { model: 'mlp', hidden: 8, optimizer } });
+    const [inKernels, byCopies, withoutTerms] = events[0].distances;
+    expect(Math.max(inKernels, byCopies)).toBeLessThan(1e-5);
+    expect(withoutTerms).toBeGreaterThan(0.01);
+  });
+
+  test.for([
+    [() => ({ correction: { other: tensor([1]) } }), 'correction has no tensor layer1.bias'],
+    [(weights) => ({ near: { weights, strength: -1 } }), 'write { weights, strength }, with a strength from 0'],
+    [() => ({ rate: 1e38, weightDecay: 1e38 }), 'is not finite'],
+  ])('minimize refuses the changes %s', async ([makeChanges, message]) => {
+    const own = makeDescent('ran', (weights, tools) => tools.minimize(weights, tools.modelGradients, makeChanges(weights)));
+    const { events } = await runOwnJobs({ jobs: [own], start: (node) => own(node, { round: 1, weights: first(node) }) });
+    expect(events[0].reason).toContain(message);
   });
 
   test('batches go through all rows in each epoch, and batchAt and indices agree with them', async () => {

@@ -34,6 +34,7 @@ const preparations: Readonly<Record<string, (context: TestContext) => void | Pro
   'large-live': (context) => needsIsolated(context, 'numpy'),
   'large-live-flower': (context) => needsFlower(context),
   'large-live-scaling': (context) => needsIsolated(context, 'numpy'),
+  'plain-loop': (context) => needsIsolated(context, 'torch'),
   pfl: (context) => needsIsolated(context, 'pfl', 'torch'),
   byzfl: (context) => needsIsolated(context, 'byzfl', 'torch'),
   pytorch: (context) => needs(context, 'torch'),
