@@ -1,11 +1,10 @@
 /**
  * A watchdog for steps and tasks that never end: `while (true)` in a role would block the event loop forever.
  *
- * The loop runs synchronously, so only another thread can stop it; node:vm has one. A slice of the loop lasts
+ * The loop runs synchronously, so only another thread can stop it (time-limit.ts). A slice of the loop lasts
  * about 20 ms, so a slice that reaches this limit is stuck in one step.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Script } from 'node:vm';
 import {
   allowanceSecondsOf,
   describeTask,
@@ -20,15 +19,10 @@ import { limits } from '../kernel/limits.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { timed } from '../kernel/user-code/user-calls.ts';
 import { createAbort, RunAborted } from '../kernel/verdicts/aborts.ts';
+import { runWithin } from './time-limit.ts';
 
 /** The time after which a slice of the loop counts as stuck. */
 export const stuckSecondsMax = 30;
-
-/** The longest time-out of node:vm, about 50 days. */
-const timeoutMsMax = 2 ** 32 - 1;
-
-const slot = Symbol.for('orrery.watched');
-const call = new Script(`globalThis[Symbol.for('orrery.watched')]()`);
 
 interface StuckStep {
   /** A step that has more to clear up or to say when it is stopped sets this for its time. It gives words to append. */
@@ -145,13 +139,13 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
   const outerSecondsMax = stuckStep.secondsMax;
   stuckStep.secondsMax = secondsMax;
   sliceStartMs = readClockMs();
-  Reflect.set(globalThis, slot, run);
   const usageBefore = threadCpuUsage();
   const pausesBefore = stuckStep.countPauses();
   try {
-    return call.runInThisContext({ timeout: Math.min(timeoutMsMax, Math.ceil(secondsMax * 1_000)) }) as T;
-  } catch (error) {
-    if ((error as { code?: unknown }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    const outcome = runWithin(secondsMax * 1_000, run);
+    if (outcome !== undefined && 'result' in outcome) return outcome.result;
+    if (outcome !== undefined) throw outcome.error;
+
     const task = taskUnderWay;
     taskUnderWay = undefined;
     if (task !== undefined) throw slowTaskError(task, secondsMax);
@@ -167,6 +161,5 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
     throw new InvariantViolation(words, { node, role, event, limit: 'time' });
   } finally {
     stuckStep.secondsMax = outerSecondsMax;
-    Reflect.deleteProperty(globalThis, slot);
   }
 }

@@ -47,6 +47,18 @@ export function createFile(path: string, content: string | Uint8Array, options: 
   createThrough(path, writing(content, options));
 }
 
+/** As `createFile`, for a text that is made while it is written. */
+export function createFileOfPieces(path: string, pieces: Iterable<string>): void {
+  createThrough(path, (draft) => {
+    const descriptor = openSync(draft, 'wx');
+    try {
+      for (const piece of pieces) writeFileSync(descriptor, piece);
+    } finally {
+      closeSync(descriptor);
+    }
+  });
+}
+
 /** Copies a file of any size, with its permissions, to a path that must not exist yet. Waits for the disk. */
 export function createCopy(original: string, path: string): void {
   createThrough(path, (draft) => {

@@ -13,8 +13,8 @@ import { execute, type ExecutePorts, type Execution } from './execute.ts';
 import type { RunProgress } from './result.ts';
 
 /**
- * The real time for which the event loop runs before it yields. The watchdog needs a thread for each such slice. A
- * direct run computes its tasks within the slices, so it uses longer slices than a simulated run, to need few threads.
+ * The real time for which the event loop runs before it yields. A direct run computes its tasks within the slices, so it
+ * uses longer slices than a simulated run.
  */
 const sliceSecondsMax = 0.25;
 

@@ -388,9 +388,7 @@ class RunningScenario {
     if (saved.coverage !== undefined) coverage?.load(saved.coverage);
   }
 
-  /**
-   * Advances for the time of a slice. Each slice costs the watchdog a thread, so a short run should be a single one.
-   */
+  /** Advances for the time of a slice. */
   #slice(): AdvanceResult {
     const { wallSeconds, sliceSecondsMax = 0.02 } = this.#ports;
     const end = wallSeconds() + sliceSecondsMax;

@@ -18,7 +18,7 @@ import { limits } from '../kernel/limits.ts';
 import { forEachBlobRef, isBlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
 import { jsonToValue, valueToJson } from '../platform/json-value.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { resultsKey, type AnswersInFolder } from '../platform/subprocesses/kept-answers.ts';
+import { modelKey, resultsKey, type AnswersInFolder } from '../platform/subprocesses/kept-answers.ts';
 import { scenarioId } from '../scenario/identity.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Program } from '../scenario/subprocesses/programs.ts';
@@ -32,8 +32,6 @@ type Results = Map<string, TaskAnswer>;
 
 /** The answers of a smaller model stay whole, so that a branch has the same earlier weights with any trainer. */
 const modelBytesMin = 8 * 1024 * 1024;
-
-const modelKey = 'model';
 
 // Unlike canonical bytes, JSON keeps the order of keys, which a journal shows.
 const formatResults = (results: Results): Uint8Array => new TextEncoder().encode(valueToJson([...results]));

@@ -35,10 +35,7 @@ import type { RunRecorder, RunWatch } from './recorder.ts';
 import type { RunProgress } from './result.ts';
 import { WarmStarts } from './warm-starts.ts';
 
-/**
- * Slices are long because a trial's progress is not shown, and each slice needs a watchdog thread, which has to wait
- * for a processor when trials keep them all busy.
- */
+/** Slices are long because a trial's progress is not shown. */
 const sliceSecondsMax = 0.25;
 
 /** Bytes of task results that one process caches. */

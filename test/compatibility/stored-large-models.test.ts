@@ -13,8 +13,18 @@ it('a stored run with results in place of answers opens whole, and a replay trai
   expect((await orreryHere(['replay', 'runs/stored'], place)).stderr).toContain('round 1 of 1');
 });
 
-it('a stored checksum tells its answer from another', () => {
-  const answers = new AnswersInFolder(join(import.meta.dirname, 'stored/checksums'));
+it('the stored calls of a run have whole answers and faults', () => {
+  const answers = new AnswersInFolder(join(import.meta.dirname, 'stored/calls'));
+  const reply = { head: { loss: 1 }, body: new TextEncoder().encode('123456789') };
+  expect(['opening', 'whole', 'failed'].map((key) => answers.get(key))).toEqual([
+    reply,
+    reply,
+    { fault: 'failed: no GPU' },
+  ]);
+});
+
+it.each(['checksums', 'calls'])('a checksum in stored/%s tells its answer from another', (folder) => {
+  const answers = new AnswersInFolder(join(import.meta.dirname, 'stored', folder));
   const compare = (text: string) => answers.requireSame('first', { head: { loss: 1 }, body: Buffer.from(text) });
   expect(() => compare('123456789')).not.toThrow();
   expect(() => compare('123456780')).toThrow('gave another answer');

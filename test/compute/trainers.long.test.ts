@@ -2,7 +2,7 @@
  * A trainer process under every verb that runs a scenario. It needs no Python, and never gives the same answer twice.
  */
 import { hash } from 'node:crypto';
-import { appendFileSync, cpSync, readdirSync, rmSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { stopIdlePrograms } from '../../src/platform/subprocesses/program-pool.ts';
@@ -36,11 +36,8 @@ test('a run that keeps checksums is repeated by its trainer, if that is allowed 
   const project = new TrainerProject({ trainerAnswers: 'checksums' });
   const replayed = async (): Promise<string> => (await project.orrery('replay', 'run')).stderr.replaceAll(/\s+/gu, ' ');
   await project.run();
-  expect(readdirSync('run/answers').filter((name) => name.endsWith('.checksum'))).toHaveLength(4);
-  const checksum = readdirSync('run/answers').find((name) => name.endsWith('.checksum'))!;
-  expect(project.read(join('run/answers', checksum))).toMatch(
-    /^\{"format":1,"reply":\{"loss":1\},"bytes":16,"crc32":\d+\} *\n$/u,
-  );
+  const checksum = /\.checksum".*\n\{"format":1,"reply":\{"loss":1\},"bytes":16,"crc32":\d+\} *\n/gu;
+  expect(project.read('run/answers/calls').match(checksum)).toHaveLength(4);
   expect(await replayed()).toContain('ORRERY_TRUST_RUN=1 allows');
   vi.stubEnv('ORRERY_TRUST_RUN', '1');
   expect(await replayed()).toContain('gave another answer');
@@ -77,7 +74,7 @@ test('a model above 256 MiB is trained, and its answers take no disk', async () 
   );
   const modelHash = hash('sha256', new Float32Array(68_000_000).fill(1));
   expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 1, modelHash });
-  expect(readdirSync('run/answers').filter((name) => name.endsWith('.checksum'))).toHaveLength(1);
+  expect(project.read('run/answers/calls').match(/\.checksum"/gu)).toHaveLength(1);
 });
 
 test('a simulation that the machine cannot hold is refused before it starts', async () => {
@@ -114,15 +111,13 @@ test('death and nonsense are faults of one worker in one round, and are replayed
 test('a run folder with missing or damaged answers says so, and does not start its command', async () => {
   const project = new TrainerProject({ rounds: 1 });
   await project.run();
-  const answer = join(
-    'run/answers',
-    readdirSync('run/answers').find((name) => name.length === 64)!,
-  );
+  const answer = 'run/answers/calls';
+  const calls = readFileSync(answer, 'latin1');
   const replayed = async (): Promise<string> => (await project.orrery('replay', 'run')).stderr.replaceAll(/\s+/gu, ' ');
-  appendFileSync(answer, 'x');
+  writeFileSync(answer, calls.replace('"crc32"', '"crc33"'), 'latin1');
   expect(await replayed()).toContain('is damaged');
-  project.write(answer, '{"format":2}\n');
-  expect(await replayed()).toContain('a later Orrery, in format 2');
+  writeFileSync(answer, calls.replace('"format":1', '"format":3'), 'latin1');
+  expect(await replayed()).toContain('a later Orrery, in format 3');
   rmSync(answer);
   expect(await replayed()).toContain('is not started without permission: ORRERY_TRUST_RUN=1 allows');
   rmSync('run/answers', { recursive: true });

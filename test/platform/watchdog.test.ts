@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest';
+import { Script } from 'node:vm';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { TaskLimit, TaskRequest } from '../../src/host/task-runner.ts';
 import { runWithTripwires, installTripwires } from '../../src/host/tripwires.ts';
 import { requireProcessorShare, stuckStep, watched, withTimeLimit } from '../../src/platform/watchdog.ts';
@@ -43,6 +44,21 @@ describe('the watchdog', () => {
         throw new RangeError('mine');
       }),
     ).toThrow(RangeError);
+  });
+
+  test('slices start no thread of node:vm, unlike a limit within another and a long limit', () => {
+    const starts = vi.spyOn(Script.prototype, 'runInThisContext');
+    onTestFinished(() => starts.mockRestore());
+    for (let slice = 0; slice < 100; slice += 1) watched(() => slice);
+    expect(() => watched(endless, 0.05)).toThrow('a step did not end within 0.05 s');
+    expect(starts).toHaveBeenCalledTimes(0);
+    expect([watched(() => watched(() => 1)), watched(() => 2, 120)]).toEqual([1, 2]);
+    expect(starts).toHaveBeenCalledTimes(2);
+  });
+
+  test('of two nested limits, the one that is due first stops its code', () => {
+    expect(() => watched(() => watched(endless, 20), 0.05)).toThrow('within 0.05 s');
+    expect(() => watched(() => watched(endless, 0.06), 20)).toThrow('within 0.06 s');
   });
 
   test('an endless task is named, and a later endless step is still stuck', () => {

@@ -6,7 +6,7 @@ import signal
 import sys
 
 VERSION = 1
-PIPED_BYTES_MAX = 1024 * 1024
+PIPED_BYTES_MAX = 64 * 1024
 
 
 class Channel:

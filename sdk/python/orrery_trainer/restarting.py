@@ -29,7 +29,11 @@ def fork_server() -> "Callable[[], None] | None":
             os.close(reading)
             return lambda: _leave(writing)
         os.close(writing)
+        # Orrery asks the whole group where it waits, and only the child is to answer.
+        blocked = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGURG])
         status = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+        signal.sigtimedwait([signal.SIGURG], 0)
+        signal.pthread_sigmask(signal.SIG_SETMASK, blocked)
         os.set_blocking(reading, False)
         with open(reading, "rb") as pipe:
             modules = (pipe.read() or b"").decode().split()

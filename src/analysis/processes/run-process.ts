@@ -6,7 +6,7 @@
  */
 import { startBackends } from '../../compute/backends.ts';
 import { assert, present } from '../../kernel/assert.ts';
-import { stopIdlePrograms } from '../../platform/subprocesses/program-pool.ts';
+import { separateNextRun, stopIdlePrograms } from '../../platform/subprocesses/program-pool.ts';
 import { repeatablePoolOf } from '../../scenario/subprocesses/programs.ts';
 import { answerParent } from './answer-parent.ts';
 import { RunMaker } from './make-run.ts';
@@ -37,6 +37,7 @@ async function makeRun(order: RunOrder): Promise<FromProcess> {
   if (order.kind === 'resolved') {
     const source = present(sources[order.source ?? 0], 'the source of the roles');
     await source.importModules(order.scenario);
+    separateNextRun();
     const files = await source.filesOf(order.scenario);
     const figures = await maker.make(order.scenario, { registry: source.registry, files, measures, watchIntent });
     return { kind: 'ended', id: null, figures };

@@ -11,6 +11,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { consentDateIn } from '../../kernel/consent-date.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { separateNextRun } from '../../platform/subprocesses/program-pool.ts';
 import { listDateOverrides } from '../../scenario/consent-date.ts';
 import { dataFileNames, readDataFiles, type DataFiles } from '../../scenario/data/data-files.ts';
 import { codeId, runId, scenarioId } from '../../scenario/identity.ts';
@@ -266,6 +267,7 @@ class Planner {
     );
     const known = this.#data.get(wanted);
     if (known !== undefined) return known;
+    separateNextRun();
     const data = await readDataFiles(scenario, registry, place, this.#request.dataFolder, { isHunt: true });
     const files = data.kind === 'read' ? [...data.files] : [];
     const read = { data, digests: Object.fromEntries(files.map(([name, bytes]) => [name, toHex(sha256Node(bytes))])) };

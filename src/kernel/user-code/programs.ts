@@ -16,6 +16,17 @@ export interface ProgramRequest {
   readonly body: readonly Uint8Array[];
   /** The program that gets the request in place of the scenario's. */
   readonly packed?: PackedProgram;
+  readonly rows?: ProgramRows;
+}
+
+/** The last arrays of a request. Many requests have the same rows, so a process may keep them. */
+export interface ProgramRows {
+  /** Bytes that determine the arrays. */
+  readonly identity: readonly Uint8Array[];
+  /** The memory that the rows take in the process. */
+  readonly bytes: number;
+  /** The entries for the head's `arrays`, and the parts of the body. It is called only for a process that lacks them. */
+  convert(): { readonly arrays: readonly ValueMap[]; readonly parts: readonly Uint8Array[] };
 }
 
 /** A program whose files a task brings along. Each of its processes runs in a new temporary folder with these files. */

@@ -1,11 +1,14 @@
 /**
  * The answers of a program, kept so that a run repeats although the program does not.
  *
- * In a run folder each answer is a file of `answers`, named by its key: a line of JSON, `{ format, fault }` or
- * `{ format, reply, bytes, crc32 }`, and then the body. `opening` is the program's first reply. Of a reply that is
- * not kept whole, `KEY.checksum` has that line alone. run/kept-results.ts describes `results` and `model`.
+ * A kept answer is a line of JSON, `{ format, fault }` or `{ format, reply, bytes, crc32 }`, and then the body. It is
+ * named by its key. Of a reply that is not kept whole, `KEY.checksum` has that line alone.
+ *
+ * In the folder `answers` of a run, the answers to calls are entries of the file `calls` (call-file.ts). Up to 0.5.0
+ * each was a file, as `opening`, the program's first reply, still is. run/kept-results.ts describes the files `results`
+ * and `model`.
  */
-import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { limits } from '../../kernel/limits.ts';
@@ -21,12 +24,16 @@ import { warnOnce } from '../../kernel/user-code/user-calls.ts';
 import { maskText } from '../masking.ts';
 import { readHead } from '../own-files.ts';
 import { FolderRefused, orRefuse } from '../refused.ts';
+import { CallFile, damagedAnswer, entryBytesMax } from './call-file.ts';
 
 export const answersFolder = 'answers';
 export const openingKey = 'opening';
 export const resultsKey = 'results';
-const answersFormat = 1;
-const fileBytesMax = 2_147_483_647;
+export const modelKey = 'model';
+/** The format of an answer to a call. */
+const callFormat = 1;
+/** The format of the other answers, which have the same form. It tells earlier versions that they cannot find the calls. */
+const answersFormat = 2;
 const outputBytesMax = 16 * 1024 * 1024;
 const openingHeadBytesMax = 1024 * 1024;
 const memoryBytesMax = limits.blobBytesMax;
@@ -38,12 +45,14 @@ export interface Answers {
   log?(text: string): void;
 }
 
-function lineOf(answer: ProgramAnswer): Uint8Array {
+const checksumKeyOf = (key: string): string => `${key}.checksum`;
+
+function lineOf(answer: ProgramAnswer, format: number = callFormat): Uint8Array {
   const head =
     'fault' in answer
       ? { fault: answer.fault }
       : { reply: answer.head, bytes: answer.body.length, crc32: crc32(answer.body) };
-  return headLine({ format: answersFormat, ...head });
+  return headLine({ format, ...head });
 }
 
 /** `get` and `set` throw `FolderRefused`. */
@@ -51,8 +60,9 @@ export class AnswersInFolder implements Answers {
   readonly runFolder: string;
   readonly #path: string;
   #wholeBytesMax: number;
-  /** The first lines of the answers with a body that were written whole, by key. */
-  readonly #wholeLines = new Map<string, Uint8Array>();
+  readonly #calls: CallFile;
+  /** By its key, the entry that would replace each answer with a body that was written whole. */
+  readonly #checksums = new Map<string, readonly [name: string, line: Uint8Array]>();
   #logged = 0;
 
   /** `keeps` is left out to keep replies whole up to the size of a blob of data. */
@@ -60,14 +70,14 @@ export class AnswersInFolder implements Answers {
     this.#wholeBytesMax = keeps === undefined ? limits.blobBytesMax : { whole: Infinity, checksums: 0 }[keeps];
     this.runFolder = runFolder;
     this.#path = join(runFolder, answersFolder);
+    this.#calls = new CallFile(join(this.#path, 'calls'));
   }
 
   get(key: string): ProgramAnswer | undefined {
     const path = join(this.#path, key);
-    const stats = orRefuse('read', path, () => statSync(path, { throwIfNoEntry: false }));
-    if (stats === undefined) return undefined;
-    const isReadable = stats.isFile() && stats.size <= fileBytesMax;
-    const kept = isReadable ? parseReply(orRefuse('read', path, () => readFileSync(path))) : undefined;
+    const content = this.#read(key);
+    if (content === undefined) return undefined;
+    const kept = parseReply(content);
     const { format, fault, reply, bytes, crc32: checksum } = kept?.head ?? {};
     if (typeof format === 'number' && format > answersFormat) {
       throw new FolderRefused(
@@ -75,49 +85,39 @@ export class AnswersInFolder implements Answers {
         path,
       );
     }
-    if (kept !== undefined && format === answersFormat) {
+    if (kept !== undefined && (format === callFormat || format === answersFormat)) {
       if (typeof fault === 'string') return { fault: printable(fault) };
       const isWhole =
         typeof reply === 'object' && reply !== null && bytes === kept.body.length && checksum === crc32(kept.body);
       if (isWhole) return { head: reply as ProgramReply['head'], body: kept.body };
     }
-    throw new FolderRefused(`the kept answer ${path} is damaged, so the run cannot be repeated`, path);
+    throw damagedAnswer(path);
   }
 
   set(key: string, answer: ProgramAnswer): void {
-    const isWhole = 'fault' in answer || key.startsWith(openingKey) || answer.body.length <= this.#wholeBytesMax;
-    const path = isWhole ? join(this.#path, key) : this.#checksumPath(key);
-    orRefuse('write', path, () => {
+    if (key.startsWith(openingKey)) return this.#writeFile(key, answer);
+
+    const line = lineOf(answer);
+    const body = 'body' in answer ? answer.body : new Uint8Array();
+    orRefuse('write', this.#calls.path, () => {
       mkdirSync(this.#path, { recursive: true });
-      const line = lineOf(answer);
-      writeFileSync(path, line, { mode: 0o600 });
-      if (!isWhole || 'fault' in answer || answer.body.length === 0) return;
-      appendFileSync(path, answer.body);
-      this.#wholeLines.set(key, line);
+      if (body.length > this.#wholeBytesMax) return this.#calls.append(checksumKeyOf(key), line);
+      this.#calls.append(key, line, body);
+      if (body.length > 0) this.#checksums.set(key, [checksumKeyOf(key), line]);
     });
   }
 
-  /** Stores these replies whole, by key. Of all others that `set` has written or will write, checksums stay. */
+  /** Stores these replies whole, by key. Of all calls that `set` has written or will write, checksums stay. */
   replaceWith(replies: Readonly<Record<string, ProgramReply>>): void {
-    const replaced = [...this.#wholeLines];
-    this.#wholeBytesMax = Infinity;
-    for (const [key, reply] of Object.entries(replies)) this.set(key, reply);
+    for (const [key, reply] of Object.entries(replies)) this.#writeFile(key, reply);
     this.#wholeBytesMax = 0;
-    for (const [key, line] of replaced) {
-      orRefuse('write', this.#path, () => {
-        writeFileSync(this.#checksumPath(key), line, { mode: 0o600 });
-        rmSync(join(this.#path, key));
-      });
-    }
+    orRefuse('write', this.#calls.path, () => this.#calls.replace(this.#checksums));
   }
 
   /** Throws `FolderRefused` if the folder has the checksum of another answer under this key. With `results`, it warns. */
   requireSame(key: string, answer: ProgramAnswer): void {
-    const path = this.#checksumPath(key);
-    const stats = orRefuse('read', path, () => statSync(path, { throwIfNoEntry: false }));
-    if (stats === undefined) return;
-    const line = lineOf(answer);
-    if (stats.size === line.length && orRefuse('read', path, () => readFileSync(path)).equals(line)) return;
+    const path = join(this.#path, checksumKeyOf(key));
+    if (this.#read(checksumKeyOf(key))?.equals(lineOf(answer)) !== false) return;
     const what = 'fault' in answer ? answer.fault : 'gave another answer';
     const remedy = 'seed the program, or keep whole answers (docs/learning/trainers.md)';
     // Only a branch of such a run asks again.
@@ -130,8 +130,22 @@ export class AnswersInFolder implements Answers {
     );
   }
 
-  #checksumPath(key: string): string {
-    return join(this.#path, `${key}.checksum`);
+  #writeFile(key: string, answer: ProgramAnswer): void {
+    const path = join(this.#path, key);
+    orRefuse('write', path, () => {
+      mkdirSync(this.#path, { recursive: true });
+      writeFileSync(path, lineOf(answer, answersFormat), { mode: 0o600 });
+      if ('body' in answer) appendFileSync(path, answer.body);
+    });
+  }
+
+  /** The file with this name, or else that entry of the calls. A file that cannot be an answer counts as empty. */
+  #read(name: string): Buffer | undefined {
+    const path = join(this.#path, name);
+    const stats = orRefuse('read', path, () => statSync(path, { throwIfNoEntry: false }));
+    if (stats === undefined) return orRefuse('read', this.#calls.path, () => this.#calls.read(name));
+    const isReadable = stats.isFile() && stats.size <= entryBytesMax;
+    return isReadable ? orRefuse('read', path, () => readFileSync(path)) : Buffer.alloc(0);
   }
 
   log(text: string): void {

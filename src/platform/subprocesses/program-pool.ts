@@ -9,6 +9,9 @@
  * - A program that reads sites itself has separate processes for each site, because it may keep what it has read.
  * - A caller with `OwnProcesses` shares no variables with another caller.
  * - A packed program has its own processes.
+ *
+ * The runs of a study differ in their seeds, data and options, which a trainer may keep in its variables or files. So
+ * they share only processes that can clear their variables, and that have written no file (`separateNextRun`).
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve as resolvePath } from 'node:path';
@@ -52,11 +55,20 @@ export interface PoolOptions {
   readonly processes: number;
 }
 
+interface Idle {
+  readonly pool: ProgramPool;
+  readonly processes: ProgramProcess[];
+  /** Whether they have served a run of which the next must notice nothing. */
+  isOfEarlierRun?: boolean;
+}
+
 /**
  * The idle processes. Only one pool at a time has idle processes, so that a study of many commands does not keep a
  * process for each.
  */
-let idle: { readonly pool: ProgramPool; readonly processes: ProgramProcess[] } | undefined;
+let idle: Idle | undefined;
+/** Whether the processes that start now must be able to clear their variables. */
+let areRunsSeparate = false;
 const stopping = new Set<Promise<void>>();
 
 function retire(child: ProgramProcess): void {
@@ -64,12 +76,31 @@ function retire(child: ProgramProcess): void {
   stopping.add(stopped);
 }
 
-/** Ends the idle processes, and waits until they and their files are gone. A later call starts a new process. */
-export async function stopIdlePrograms(): Promise<void> {
+function retireIdle(): void {
   for (const child of idle?.processes ?? []) retire(child);
   idle = undefined;
+}
+
+/** Ends the idle processes, and waits until they and their files are gone. A later call starts a new process. */
+export async function stopIdlePrograms(): Promise<void> {
+  retireIdle();
+  areRunsSeparate = false;
   await Promise.all(stopping);
 }
+
+/**
+ * Announces a run whose trainer must behave as if it had just started. The run takes over the idle processes of the
+ * previous one, if they have its command and can be cleared.
+ */
+export function separateNextRun(): void {
+  // The code of a process that an earlier command has started may have changed since.
+  if (!areRunsSeparate) retireIdle();
+  areRunsSeparate = true;
+  if (idle !== undefined) idle.isOfEarlierRun = true;
+}
+
+/** The processes that a caller has had to itself. Another caller may have them after a restart. */
+const released = new WeakSet<ProgramProcess>();
 
 /** What a process serves: a packed program, a site, or else every request for the pool's command. */
 type Purpose = { readonly packed: PackedProgram | undefined; readonly site: string | undefined };
@@ -123,6 +154,9 @@ export class ProgramPool {
   #copies: string | undefined;
   /** The copy in which a hunted trainer runs that does not make one itself. */
   #top: string | undefined;
+  /** How many processes have been started in `#copies`. */
+  #startedCount = 0;
+  #takingOver: Promise<void> | undefined;
 
   constructor(options: PoolOptions) {
     const { folder, pythonProject } = options;
@@ -141,6 +175,8 @@ export class ProgramPool {
     else await new Promise<void>((resolve) => this.#queue.push(resolve));
     try {
       if (options.signal?.aborted === true) return { fault: 'was interrupted' };
+      if (idle?.isOfEarlierRun === true) this.#takingOver = this.#takeOver(idle, options);
+      if (this.#takingOver !== undefined) await this.#takingOver;
       const programRequest = request();
       const { packed } = programRequest;
       if (packed === undefined && this.#options.isPacked === true) return { fault: 'is not installed' };
@@ -172,7 +208,8 @@ export class ProgramPool {
   /** Takes back a caller's own processes. A process that can clear its variables is kept for another caller. */
   release(ownProcesses: OwnProcesses): void {
     for (const child of ownProcesses.values()) {
-      if (!child.canRestart) child.kill();
+      if (child.canRestart) released.add(child);
+      else child.kill();
       this.#keepOrRetire(child);
     }
     ownProcesses.clear();
@@ -180,7 +217,7 @@ export class ProgramPool {
 
   /** Ends the pool's processes that have no call and no owner. */
   stopIdle(): void {
-    if (idle?.pool === this) void stopIdlePrograms();
+    if (idle?.pool === this) retireIdle();
   }
 
   /**
@@ -208,6 +245,30 @@ export class ProgramPool {
     }
   }
 
+  /** Clears the processes of an earlier run for this pool, or else ends them. */
+  async #takeOver(earlier: Idle, options: CallOptions): Promise<void> {
+    const { pool, processes } = earlier;
+    earlier.isOfEarlierRun = false;
+    // Other idle processes end, unless they are this pool's own, which its runs share as those of a hunt do.
+    if (this.#describeStart() !== pool.#describeStart() || !processes.every((child) => child.canRestart)) return;
+
+    idle = undefined;
+    const areCleared = await Promise.all(processes.map((child) => child.restart(options)));
+    // A process that has ended, now or earlier, may have left files in the copy that all of them share.
+    const isClean = processes.length === pool.#startedCount && !areCleared.includes(false);
+    const copies = pool.#copies;
+    [pool.#copies, pool.#startedCount] = [undefined, 0];
+    if (!isClean) return processes.forEach(retire);
+    [this.#copies, this.#startedCount] = [copies, processes.length];
+    this.#idleProcesses().push(...processes);
+  }
+
+  /** Pools with the same description start the same processes. */
+  #describeStart(): string {
+    const { command, isHunt, sites } = this.#options;
+    return JSON.stringify([command, this.folder, this.python, isHunt, [...(sites?.byNode.values() ?? [])]]);
+  }
+
   #keepOrRetire(child: ProgramProcess): void {
     const isWanted = child.isUsable && !this.#dismissed.has(child);
     if (isWanted && this.#idleProcesses().length < this.#options.processes + idleSitesMax) {
@@ -216,7 +277,7 @@ export class ProgramPool {
   }
 
   #idleProcesses(): ProgramProcess[] {
-    if (idle?.pool !== this) void stopIdlePrograms();
+    if (idle?.pool !== this) retireIdle();
     idle ??= { pool: this, processes: [] };
     return idle.processes;
   }
@@ -230,8 +291,7 @@ export class ProgramPool {
     const key = keyOf(purpose);
     if (ownProcesses.get(key)?.isUsable === true) return ownProcesses.get(key)!;
     const reused = this.#takeIdle(purpose, true);
-    const isCleared =
-      reused !== undefined && 'head' in (await reused.call({ head: { call: 'restart' }, body: [] }, options));
+    const isCleared = reused !== undefined && (await reused.restart(options));
     if (reused !== undefined && !isCleared) retire(reused);
     return ownProcesses.set(key, isCleared ? reused : this.#start(purpose, true)).get(key)!;
   }
@@ -240,7 +300,7 @@ export class ProgramPool {
     const processes = this.#idleProcesses();
     const serves = (child: ProgramProcess): boolean => (packedIds.get(child) ?? child.site) === keyOf(purpose);
     for (const child of processes
-      .filter((candidate) => serves(candidate) && candidate.canRestart === isOwn)
+      .filter((candidate) => serves(candidate) && released.has(candidate) === isOwn)
       .toReversed()) {
       processes.splice(processes.indexOf(child), 1);
       if (child.isUsable) return child;
@@ -258,8 +318,10 @@ export class ProgramPool {
       return new ProgramProcess(command, this.folder, { site, python: this.python, isHunt });
     }
     this.#copies ??= temporaryPlace('trainer-copies').path;
-    const variables = { ORRERY_TRAINER_COPIES: this.#copies, ...(isOwn && { ORRERY_TRAINER_RESTARTS: '1' }) };
+    const restarts = (isOwn || areRunsSeparate) && { ORRERY_TRAINER_RESTARTS: '1' };
+    const variables = { ORRERY_TRAINER_COPIES: this.#copies, ...restarts };
     this.#top ??= allowsWrites() || importsPythonPackage(command, this.folder) ? '' : copyFolders(this.#listFolders());
+    this.#startedCount += 1;
     return new ProgramProcess(command, this.folder, { site, isHunt, variables, top: this.#top });
   }
 

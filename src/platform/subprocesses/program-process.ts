@@ -21,6 +21,7 @@ import {
 import { warnOnce } from '../../kernel/user-code/user-calls.ts';
 import { abortCodes, findAbort, findTroubleInOutput, type AbortCode } from '../../kernel/verdicts/aborts.ts';
 import { guardProcess } from '../guard.ts';
+import { KeptRows, withRows } from './kept-rows.ts';
 import { programEnvironment } from './program-environment.ts';
 import { adviceOnModule, findWaitingLine, linesOf, splitAtCrash } from './program-output.ts';
 import { allocateReply } from './reply-memory.ts';
@@ -90,6 +91,7 @@ export class ProgramProcess {
   #fault: ProgramFault | undefined;
   #waiting: ((answer: ProgramAnswer) => void) | undefined;
   #log: CallOptions['log'];
+  #keptRows = new KeptRows();
   #calls = 0;
   #output = '';
   #line: Uint8Array = new Uint8Array();
@@ -176,12 +178,14 @@ export class ProgramProcess {
   }
 
   /** One call at a time; the first one follows the constructor at once. */
-  async call({ head, body }: ProgramRequest, options: CallOptions): Promise<ProgramAnswer> {
+  async call(request: ProgramRequest, options: CallOptions): Promise<ProgramAnswer> {
     this.#log = options.log;
     if (this.#hello === undefined) {
       await this.#next({ ...options, timeoutMs: Math.max(startMsMin, options.timeoutMs) }, 'did not greet');
     }
     if (this.#fault !== undefined) return this.#fault;
+    const sent = this.#hello?.['keepsRows'] === true ? this.#keptRows.prepare(request) : withRows(request);
+    const { head, body } = sent;
     this.#calls += 1;
     this.#output = '';
     const bytes = body.reduce((sum, part) => sum + part.length, 0);
@@ -194,7 +198,15 @@ export class ProgramProcess {
     }
     stdin.uncork();
     const answer = await this.#next(options, 'gave no answer');
-    return 'head' in answer ? (this.#faultIn(answer.head) ?? answer) : answer;
+    const fault = 'head' in answer ? this.#faultIn(answer.head) : answer;
+    if (fault !== undefined) this.#keptRows.doubt(sent);
+    return fault ?? answer;
+  }
+
+  /** Clears the variables of a process that `canRestart`. Returns false if it has ended instead. */
+  async restart(options: CallOptions): Promise<boolean> {
+    this.#keptRows = new KeptRows();
+    return 'head' in (await this.call({ head: { call: 'restart' }, body: [] }, options));
   }
 
   #faultIn({ error, abort: code }: ProgramReply['head']): ProgramFault | undefined {

@@ -8,7 +8,7 @@ import { temporaryPlace, type TemporaryPlace } from '../guard.ts';
 import { reusedBytesMax } from './reply-memory.ts';
 
 /** Larger bodies go through the files. */
-export const pipedBytesMax: number = 1024 * 1024;
+export const pipedBytesMax: number = 64 * 1024;
 
 function sharedPlace(): TemporaryPlace {
   try {

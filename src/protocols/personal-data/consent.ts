@@ -50,6 +50,23 @@ export type Use = { readonly dataProduct: string; readonly purpose: string; read
 export const grantConsent = (fields: Pick<Consent, 'subject' | 'dataProduct' | 'purpose' | 'retention'>): Consent =>
   withHash({ schema: consentSchemaId, ...fields, revocation: null } as const);
 
+/**
+ * Makes a function that gives the JSON of what `grantConsent` would return, in a fraction of its time. No `Name` and no
+ * `Timestamp` has a character that JSON escapes.
+ */
+export function makeConsentFormatter(
+  { dataProduct, purpose }: Pick<Consent, 'dataProduct' | 'purpose'>,
+  hashText: (text: string) => string,
+): (subject: string, retention: Consent['retention']) => string {
+  const schema = `"schema":"${consentSchemaId}"`;
+  const terms = `"dataProduct":"${dataProduct}","purpose":"${purpose}"`;
+  return (subject, { from, until }) => {
+    const who = `${schema},"subject":"${subject}"`;
+    const what = `${terms},"retention":{"from":"${from}","until":"${until}"},"revocation":null`;
+    return `{${who},${what},"hash":"${hashText(`{${what},${who}}`)}"}`;
+  };
+}
+
 export const revokeConsent = <Given extends AnyConsent>(consent: Given, at: string): Given =>
   consent.revocation === null ? withHash({ ...consent, revocation: { at } }) : consent;
 

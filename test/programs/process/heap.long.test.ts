@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
+import { Session } from 'node:inspector';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Script } from 'node:vm';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { watched } from '../../../src/platform/watchdog.ts';
 import { folderWith, runPrograms } from '../../support/programs/programs.ts';
@@ -55,9 +55,9 @@ test('the processes of earlier starts are freed long before they fill the heap o
 
 /** Until the test ends, what is to be watched for the usual 30 s gets a watchdog of `secondsMax` instead. */
 function shortenWatchdog(secondsMax: number): void {
-  const { runInThisContext } = Script.prototype;
-  const spy = vi.spyOn(Script.prototype, 'runInThisContext').mockImplementation(function (this: Script, options) {
-    if (options?.timeout !== 30_000) return runInThisContext.call(this, options);
+  const { post } = Session.prototype;
+  const spy = vi.spyOn(Session.prototype, 'post').mockImplementation(function (this: Session, ...given) {
+    if (given[1]?.timeout !== 30_000) return post.apply(this, given);
     return watched(Reflect.get(globalThis, Symbol.for('orrery.watched')), secondsMax);
   });
   onTestFinished(() => spy.mockRestore());

@@ -2,7 +2,12 @@ import { createHash } from 'node:crypto';
 import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { faultOfConsent, grantConsent, revokeConsent } from '../../../src/protocols/personal-data/consent.ts';
+import {
+  faultOfConsent,
+  grantConsent,
+  makeConsentFormatter,
+  revokeConsent,
+} from '../../../src/protocols/personal-data/consent.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../../src/protocols/personal-data/documents.ts';
 
 const isTimestamp = Schema.is(Timestamp);
@@ -59,4 +64,18 @@ test.each([
 test('the first revocation stands', () => {
   const revoked = revokeConsent(consent, '2026-06-01T00:00:00Z');
   expect(revokeConsent(revoked, '2026-07-01T00:00:00Z')).toBe(revoked);
+});
+
+test('the text of a manifest for a table is that of the manifest for one person', () => {
+  const name = fc.stringMatching(/^[A-Za-z0-9][A-Za-z0-9._:@-]{0,20}$/u);
+  fc.assert(
+    fc.property(name, name, name, (subject, dataProduct, purpose) => {
+      const format = makeConsentFormatter({ dataProduct, purpose }, (text) =>
+        createHash('sha256').update(text).digest('hex'),
+      );
+      expect(format(subject, retention)).toBe(
+        JSON.stringify(grantConsent({ subject, dataProduct, purpose, retention })),
+      );
+    }),
+  );
 });

@@ -25,17 +25,48 @@ export type AnswerReader = (cell: string) => Answer | undefined;
 /** Whether the person of each row consents. */
 export type RowAnswers = readonly (Answer | undefined)[];
 
+/** The different cells of a column in their order, how many rows have each, and for each row the index of its cell. */
+interface CellIndex {
+  readonly distinct: readonly (string | undefined)[];
+  readonly counts: readonly number[];
+  readonly codes: Uint32Array;
+}
+
+/** A column is judged in several passes. An index lasts as long as its cells. */
+const indices = new WeakMap<TextColumn['cells'], CellIndex>();
+
+function indexCells(cells: TextColumn['cells']): CellIndex {
+  const known = indices.get(cells);
+  if (known !== undefined) return known;
+
+  const codeOf = new Map<string | undefined, number>();
+  const counts: number[] = [];
+  const codes = new Uint32Array(cells.length);
+  for (let row = 0; row < cells.length; row += 1) {
+    let code = codeOf.get(cells[row]);
+    if (code === undefined) codeOf.set(cells[row], (code = counts.push(0) - 1));
+    codes[row] = code;
+    counts[code]! += 1;
+  }
+  const index = { distinct: [...codeOf.keys()], counts, codes };
+  indices.set(cells, index);
+  return index;
+}
+
 /** The different texts of a column that are not blank. */
 export function distinctCellsOf({ cells }: TextColumn): string[] {
-  return [...new Set(cells)].flatMap((cell) =>
+  return indexCells(cells).distinct.flatMap((cell) =>
     cell === undefined || readYesOrNo(cell) === 'blank' ? [] : visibleText(cell),
   );
 }
 
 /** How many rows have a cell that passes a test. The test runs once for each different cell. */
 export function countCells({ cells }: TextColumn, isCounted: (cell: string) => boolean): number {
-  const passing = new Set([...new Set(cells)].filter((cell) => cell !== undefined && isCounted(visibleText(cell))));
-  return cells.reduce((count, cell) => (passing.has(cell) ? count + 1 : count), 0);
+  const { distinct, counts } = indexCells(cells);
+  return distinct.reduce(
+    (count, cell, code) => (cell !== undefined && isCounted(visibleText(cell)) ? count + counts[code]! : count),
+    0,
+  );
 }
 
 /** The form in which answers are compared. It drops trailing zeros, because programs write the code 2 also as 2.0. */
@@ -67,10 +98,9 @@ export function readRows(column: TextColumn, read: AnswerReader): RowAnswers {
     const usualAnswer = readCoded(cell);
     return readDeclared(column, cell) ?? (usualAnswer === 'yes' && isContradicted ? 'unknown' : usualAnswer);
   };
-  const answers = new Map(
-    Array.from(new Set(column.cells), (cell) => [cell, cell === undefined ? cell : readCell(cell)]),
-  );
-  return column.cells.map((cell) => answers.get(cell));
+  const { distinct, codes } = indexCells(column.cells);
+  const answers = distinct.map((cell) => (cell === undefined ? cell : readCell(cell)));
+  return column.cells.map((_, row) => answers[codes[row]!]);
 }
 
 /** Cells that Orrery cannot read, each with the number of persons who have it. The most frequent comes first. */
@@ -78,6 +108,7 @@ export type UnknownAnswers = readonly (readonly [answer: string, persons: number
 
 /** Counts the persons with each unreadable answer. `persons` has the person's id for each row. */
 export function countUnknown({ cells }: TextColumn, answers: RowAnswers, persons: readonly string[]): UnknownAnswers {
+  if (!answers.includes('unknown')) return [];
   const rows = [...answers.keys()].filter((row) => answers[row] === 'unknown');
   const byAnswer = Map.groupBy(rows, (row) => visibleText(cells[row]!));
   const countPersons = (answerRows: readonly number[]): number => new Set(answerRows.map((row) => persons[row])).size;

@@ -41,7 +41,7 @@ export const isDay = (cell: string): boolean => isDate(visibleText(cell)) || isS
 /** The persons of these rows, also under the other spellings of their ids. `persons` has the id of each row. */
 export function findPersons(persons: readonly string[], isChosen: (row: number) => boolean): Set<string> {
   const keys = new Set(persons.filter((_, row) => isChosen(row)).map(spellingKeyOf));
-  return new Set(keys.size === 0 ? [] : [...new Set(persons)].filter((person) => keys.has(spellingKeyOf(person))));
+  return new Set(keys.size === 0 ? [] : persons.filter((person) => keys.has(spellingKeyOf(person))));
 }
 
 /**
@@ -49,8 +49,10 @@ export function findPersons(persons: readonly string[], isChosen: (row: number) 
  * yes in some row.
  */
 function findUnconsenting(answers: RowAnswers, polarity: Polarity, persons: readonly string[]): Set<string> {
-  const refusing = findPersons(persons, (row) => answers[row] === 'no' || answers[row] === 'unknown');
-  if (polarity === 'withdrawals') return refusing;
+  const hasRefusal = answers.includes('no') || answers.includes('unknown');
+  const isRefusal = (row: number): boolean => answers[row] === 'no' || answers[row] === 'unknown';
+  const refusing = hasRefusal ? findPersons(persons, isRefusal) : new Set<string>();
+  if (polarity === 'withdrawals' || !answers.includes('blank')) return refusing;
 
   const agreeing = new Set(persons.filter((_, row) => answers[row] === 'yes'));
   const silent = persons.filter((person, row) => answers[row] === 'blank' && !agreeing.has(person));

@@ -13,20 +13,21 @@ import { isMissing, quoted, visibleText } from '../../../../ml/data/table/values
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { chooseColumns, type ChosenColumns, type ConsentColumns } from './consent-column-choice.ts';
 import { now, readBytes } from './document-files.ts';
-import { nameOf } from './flag-values.ts';
+import { isName, nameOf } from './flag-values.ts';
 import { readTableTime } from './table-dates.ts';
 
 /** The flags that say how to read the table. */
 export type TableFlags = ConsentColumns & { readonly dateOrder?: DateOrder };
 
 /** The times that a table gives for one person. An empty cell says nothing, since another row may have the time. */
-export type Period = { from?: string; until?: string };
+export type Period = { readonly from?: string | undefined; readonly until?: string | undefined };
 
 type Say = (line: string) => void;
 
-/** The rows of a table that name a person. `places` has the file and line of each. */
+/** The rows of a table that name a person. */
 interface Table {
-  readonly places: readonly string[];
+  /** The file and line of a row. */
+  placeOf(row: number): string;
   readonly subjects: readonly string[];
   /** All other columns. */
   readonly columns: readonly TextColumn[];
@@ -37,7 +38,7 @@ type Lines = {
   readonly names: readonly string[];
   readonly questions?: readonly string[] | undefined;
   readonly subject: number;
-  readonly lines: readonly Line[];
+  readonly lines: Iterable<Line>;
 };
 
 function readLines(file: string, subjectColumn: string): Lines {
@@ -46,7 +47,7 @@ function readLines(file: string, subjectColumn: string): Lines {
   const isList = !/[,;\t|][ "]*[^\s,;|"]/u.test(head);
   if (!isList) {
     const { columns, questions, separator, firstLine } = layoutOf(file, pieces, subjectColumn);
-    const lines = Array.from(rowsOf(file, pieces(), separator)).filter(({ line }) => line >= firstLine);
+    const lines = rowsOf(file, pieces(), separator).filter(({ line }) => line >= firstLine);
     return { names: columns, questions, subject: columnNamed(file, columns, subjectColumn), lines };
   }
 
@@ -58,25 +59,46 @@ function readLines(file: string, subjectColumn: string): Lines {
   return { names: [subjectColumn], subject: 0, lines: all.slice(header + 1) };
 }
 
+/** A column keeps up to so many different cells once each. Most columns have few, and a table may have millions of rows. */
+const sharedCellsMax = 65_536;
+
+/** Makes a `visibleText` for the cells of one column. */
+function makeCellReader(): (field: string) => string {
+  const cells = new Map<string, string>();
+  return (field) => {
+    if (cells.size === sharedCellsMax) return visibleText(field);
+    let cell = cells.get(field);
+    if (cell === undefined) cells.set(field, (cell = visibleText(field)));
+    return cell;
+  };
+}
+
 function readTable(file: string, subjectColumn: string, say: Say): Table {
   const { names, questions, subject, lines } = readLines(file, subjectColumn);
-  const cellOf = ({ fields }: Line, at: number): string => visibleText(fields[at] ?? '');
-  const named: Line[] = [];
-  for (const row of lines.filter(({ fields }) => !isBlank(fields))) {
-    const where = `${file}:${row.line}`;
-    if (!isBlank(row.fields.slice(names.length))) throw new DatasetRefused(where, 'this line has too many cells');
-    if (cellOf(row, subject) === '') say(`warning: ${where} names no person, and is left out.`);
-    else named.push(row);
+  const columns = names.map((name, at) => ({ name, question: questions?.[at], cells: [] as string[] }));
+  const readers = names.map(makeCellReader);
+  const lineNumbers: number[] = [];
+  for (const { line, fields } of lines) {
+    if (isBlank(fields)) continue;
+    if (fields.length > names.length && !isBlank(fields.slice(names.length))) {
+      throw new DatasetRefused(`${file}:${line}`, 'this line has too many cells');
+    }
+    const person = visibleText(fields[subject] ?? '');
+    if (person === '') {
+      say(`warning: ${file}:${line} names no person, and is left out.`);
+      continue;
+    }
+    lineNumbers.push(line);
+    for (let at = 0; at < columns.length; at += 1) {
+      columns[at]!.cells.push(at === subject ? person : readers[at]!(fields[at] ?? ''));
+    }
   }
 
-  const places = named.map(({ line }) => `${file}:${line}`);
-  const columns = names.map((name, at) => ({
-    name,
-    question: questions?.[at],
-    cells: named.map((row) => cellOf(row, at)),
-  }));
-  const subjects = columns[subject]!.cells.map((cell, row) => nameOf(`${places[row]}: the subject`, cell));
-  return { places, subjects, columns: columns.filter((_, at) => at !== subject) };
+  const placeOf = (row: number): string => `${file}:${lineNumbers[row]}`;
+  const subjects = columns[subject]!.cells;
+  const odd = subjects.findIndex((cell) => !isName(cell));
+  if (odd >= 0) nameOf(`${placeOf(odd)}: the subject`, subjects[odd]!);
+  return { placeOf, subjects, columns: columns.filter((_, at) => at !== subject) };
 }
 
 function refuseDisagreement(where: string, subject: string): never {
@@ -84,12 +106,13 @@ function refuseDisagreement(where: string, subject: string): never {
 }
 
 /** The owner can correct a table of consents, so a yes and a no of one person are refused here. */
-function requireAgreeingRows({ places, subjects }: Table, { answers }: Finding): void {
+function requireAgreeingRows({ placeOf, subjects }: Table, { answers, persons: unconsenting }: Finding): void {
   const earlier = new Map<string, string>();
   for (const [row, subject] of subjects.entries()) {
     const answer = answers[row];
-    if (answer !== 'yes' && answer !== 'no') continue;
-    if ((earlier.get(subject) ?? answer) !== answer) refuseDisagreement(places[row]!, subject);
+    // Whoever has a no in any row is among the unconsenting.
+    if ((answer !== 'yes' && answer !== 'no') || !unconsenting.has(subject)) continue;
+    if ((earlier.get(subject) ?? answer) !== answer) refuseDisagreement(placeOf(row), subject);
     earlier.set(subject, answer);
   }
 }
@@ -100,23 +123,35 @@ const isEndless = (ends: TextColumn | undefined, cell: string): boolean =>
 
 /** The period of each person who is not in `leftOut`. */
 function readPeriods(
-  { places, subjects }: Table,
+  { placeOf, subjects }: Table,
   { starts, ends }: ChosenColumns,
   leftOut: ReadonlySet<string>,
   stated: DateOrder | undefined,
 ): Map<string, Period> {
   const inferred = inferDateOrder([starts, ends].flatMap((column) => (column?.cells ?? []) as string[]));
+  const columns = { from: starts, until: ends };
+  const keys = (['from', 'until'] as const).filter((key) => columns[key] !== undefined);
+  // For each key, the time in each different cell of its column, or null.
+  const times = { from: new Map<string, string | null>(), until: new Map<string, string | null>() };
+  const readTime = (key: keyof Period, row: number): string | null => {
+    const cell = columns[key]!.cells[row] ?? '';
+    if (!times[key].has(cell)) {
+      const statesNoTime = key === 'until' ? isEndless(ends, cell) : isMissing(cell);
+      times[key].set(cell, statesNoTime ? null : readTableTime(placeOf(row), cell, { stated, inferred }));
+    }
+    return times[key].get(cell) ?? null;
+  };
+
   const periods = new Map<string, Period>();
+  const unstated: Period = {};
   for (const [row, subject] of subjects.entries()) {
     if (leftOut.has(subject)) continue;
-    const period = periods.get(subject) ?? {};
-    for (const key of ['from', 'until'] as const) {
-      const cell = (key === 'from' ? starts : ends)?.cells[row] ?? '';
-      const statesNoTime = key === 'until' ? isEndless(ends, cell) : isMissing(cell);
-      if (statesNoTime) continue;
-      const time = readTableTime(places[row]!, cell, { stated, inferred });
-      if ((period[key] ?? time) !== time) refuseDisagreement(places[row]!, subject);
-      period[key] = time;
+    let period = (keys.length > 0 && periods.get(subject)) || unstated;
+    for (const key of keys) {
+      const time = readTime(key, row);
+      if (time === null) continue;
+      if ((period[key] ?? time) !== time) refuseDisagreement(placeOf(row), subject);
+      period = key === 'from' ? { from: time, until: period.until } : { from: period.from, until: time };
     }
     periods.set(subject, period);
   }

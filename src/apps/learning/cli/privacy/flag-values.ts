@@ -23,7 +23,7 @@ export function numberOf(
   throw refused(flag, `a ${kind} from ${min} to ${max}`, text);
 }
 
-const isName = Schema.is(Name);
+export const isName: (text: string) => boolean = Schema.is(Name);
 const isTimestamp = Schema.is(Timestamp);
 
 export function nameOf(flag: string, text: string): string {
