@@ -88,8 +88,8 @@ export function whyFieldIsLacking(
     const meaning = undeclared.find((one) => needs[one] && (one === 'round' || !statesRows));
     if (meaning === undefined || (otherNumbers.length === 0 && !hasNestedNumber)) continue;
     const question = `the attack must know which field of ${kind} states the ${meaning}`;
-    const name = otherNumbers.length === 1 ? otherNumbers[0] : 'NAME';
-    const remedy = `give learning(…) the part fields: { ${meaning}: '${name}' }, or null if none does`;
+    const field = otherNumbers.length === 1 ? otherNumbers[0] : 'NAME';
+    const remedy = `give learning(…) the part fields: { ${meaning}: '${field}' }, or null if none does`;
     const choice =
       otherNumbers.length === 0 ? 'must not lie inside another field' : `is one of ${otherNumbers.join(', ')}`;
     return `${question}: ${remedy}${otherNumbers.length === 1 ? '' : `. NAME ${choice}`}`;

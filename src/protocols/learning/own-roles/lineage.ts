@@ -9,7 +9,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import type { Counts, WiringNote } from './laws/notes.ts';
 import type { JobDone, MadeVector, VectorTerm } from './observations.ts';
-import { chooseTerms, chooseValue, isSameStep, type Wish } from './value-choice.ts';
+import { chooseTerms, chooseValue, type Wish } from './value-choice.ts';
 
 /** A `Vector`, `Tensors` or `Packed` that a job has made. */
 export interface JobValue {
@@ -54,6 +54,8 @@ export interface Job {
   /** The values under `made` of its `job-done` come first. */
   readonly results: JobValue[];
   times: number;
+  /** Whether its node has since ended another attempt at the same step. */
+  isSuperseded: boolean;
 }
 
 const nobody: Omit<Job, 'results'> = {
@@ -68,6 +70,7 @@ const nobody: Omit<Job, 'results'> = {
   reads: [],
   hasUnknownInput: false,
   times: 0,
+  isSuperseded: false,
 };
 
 /** Of more values with equal bytes, the earliest are no longer found. That is two rounds of 1,000 learners. */
@@ -94,6 +97,8 @@ export class Lineage {
   /** In the order of their ids. */
   #jobs = new Map<string, Job>();
   readonly #values = new Map<string, JobValue[]>();
+  /** The last attempt at each step. */
+  readonly #attempts = new Map<string, Job>();
   readonly #sizeMax: number;
   #size = 0;
   #jobCount = 0;
@@ -121,8 +126,13 @@ export class Lineage {
 
   /** The last attempt at the step of a value that has given the same bytes. An earlier one is as good as abandoned. */
   findLastMaker({ bytes, slot, job }: JobValue): Job {
-    const step = { ...job, tag: job.note?.tag ?? '' };
-    return this.listValues(bytes).findLast((other) => other.slot === slot && isSameStep(other.job, step))?.job ?? job;
+    // The tag of an own job may name its attempt, but that of a sum tells steps apart.
+    const isAttempt = ({ job: other }: JobValue): boolean =>
+      other.node === job.node &&
+      other.round === job.round &&
+      other.kind === job.kind &&
+      (job.kind !== 'sum' || other.note?.tag === job.note?.tag);
+    return this.listValues(bytes).findLast((other) => other.slot === slot && isAttempt(other))?.job ?? job;
   }
 
   /** Enters weights that hold no training of this run. */
@@ -135,7 +145,7 @@ export class Lineage {
   add(observation: Observation, { job: kind, round, made }: JobDone, note?: WiringNote): Job {
     if (kind === 'draw') return this.addFirstWeights(made[0]!.name).job;
     const { node, role, honest: isHonest } = observation;
-    const inputs = this.#findInputs({ node, round, tag: note?.tag ?? '' }, kind, made, note);
+    const inputs = this.#findInputs({ node, role, round, tag: note?.tag ?? '' }, kind, made, note);
     const given = note?.gives.filter(([, bytes]) => made.every(({ name }) => name !== bytes)) ?? [];
     const resultBytes = [...made.map(({ name }) => name), ...given.map(([, bytes]) => bytes)];
 
@@ -149,13 +159,15 @@ export class Lineage {
     const earlier = this.#jobs.get(key);
     if (earlier !== undefined) {
       earlier.times += 1;
+      this.#noteAttempt(earlier);
       for (const [place, value] of earlier.results.entries()) this.#enter(resultBytes[place] ?? value.bytes, value);
       return earlier;
     }
 
     const hasUnknownInput = inputs.some(({ value }) => value === undefined);
     const facts = { node, role, isHonest, kind, round, note, observation, hasUnknownInput };
-    const job: Job = { ...facts, id: this.#jobCount, reads: [], results: [], times: 1 };
+    const job: Job = { ...facts, id: this.#jobCount, reads: [], results: [], times: 1, isSuperseded: false };
+    this.#noteAttempt(job);
     job.reads = inputs.flatMap(({ slot, value, counts = {} }) =>
       value === undefined ? [] : [{ job, slot, value, counts }],
     );
@@ -170,9 +182,20 @@ export class Lineage {
     return job;
   }
 
+  /** Sums without tags may be different steps of one round. */
+  #noteAttempt(job: Job): void {
+    const { node, kind, round, note } = job;
+    if (kind === 'sum' && !note?.tag) return;
+    const step = `${node} ${kind} ${round} ${note?.tag}`;
+    const before = this.#attempts.get(step);
+    if (before !== undefined) before.isSuperseded = true;
+    job.isSuperseded = false;
+    this.#attempts.set(step, job);
+  }
+
   /** The inputs of `merge` and `sum` are their terms, in that order. The parts that a rule has left out are none. */
   #findInputs(
-    reader: Pick<Wish, 'node' | 'round' | 'tag'>,
+    reader: Pick<Wish, 'node' | 'role' | 'round' | 'tag'>,
     kind: string,
     made: readonly MadeVector[],
     note?: WiringNote,
@@ -261,6 +284,7 @@ export class Lineage {
     const forgotten = entries.splice(0, Math.ceil(entries.length / 2));
     const lastId = forgotten.at(-1)![1].id;
     this.#jobs = new Map(entries);
+    for (const [step, { id }] of this.#attempts) if (id <= lastId) this.#attempts.delete(step);
     for (const [, job] of forgotten) {
       this.#size -= 1 + job.reads.length + job.results.length;
       job.reads = [];

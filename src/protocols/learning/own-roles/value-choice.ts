@@ -14,6 +14,7 @@ export const isModel = ({ start }: Pick<JobValue, 'start'>): boolean => Math.abs
 /** What is known of one input of a job. */
 export interface Wish {
   readonly node: NodeId;
+  readonly role: string;
   readonly round: number;
   /** The kind of the job. */
   readonly kind: string;
@@ -34,10 +35,8 @@ export interface Wish {
 const isOriginal = ({ job, bytes }: JobValue): boolean => job.reads.every(({ value }) => value.bytes !== bytes);
 
 /** Whether a job is an attempt at this step. */
-export const isSameStep = (
-  job: Job,
-  { node, round, kind, tag }: Pick<Wish, 'node' | 'round' | 'kind' | 'tag'>,
-): boolean => job.node === node && job.round === round && job.kind === kind && (job.note?.tag ?? '') === tag;
+const isSameStep = (job: Job, { node, round, kind, tag }: Pick<Wish, 'node' | 'round' | 'kind' | 'tag'>): boolean =>
+  job.node === node && job.round === round && job.kind === kind && (job.note?.tag ?? '') === tag;
 
 /** Each preference decides only among the values that the earlier ones have left. */
 const preferences: readonly ((value: JobValue, wish: Wish) => boolean)[] = [
@@ -46,10 +45,12 @@ const preferences: readonly ((value: JobValue, wish: Wish) => boolean)[] = [
   // An earlier attempt at the same step may have passed its input on. Sums without tags may follow one another.
   ({ job }, wish) => !isSameStep(job, wish) || (wish.kind === 'sum' && wish.tag === ''),
   (value, { taken }) => !taken.has(value),
+  ({ job }) => !job.isSuperseded,
   ({ job }, { node, isItem, beside = null }) => (!isItem || beside !== null) && job.node === node,
   ({ job }, { beside }) => job.node === beside,
   ({ job }, { round }) => job.round <= round,
-  (value, { node }) => value.job.node === node || isOriginal(value),
+  // Peers keep copies of each other's values, whereas a server that passes its model on has begun a new round with it.
+  (value, { node, role }) => value.job.node === node || value.job.role !== role || isOriginal(value),
   ({ readers }, { node, round, isItem }) =>
     isItem && readers.every(({ job }) => job.node !== node || job.round === round),
 ];
@@ -75,7 +76,7 @@ export function chooseValue(candidates: readonly JobValue[], wish: Wish): JobVal
  */
 export function chooseTerms(
   terms: readonly (readonly [candidates: readonly JobValue[], factor: number])[],
-  reader: Pick<Wish, 'node' | 'round' | 'tag'>,
+  reader: Pick<Wish, 'node' | 'role' | 'round' | 'tag'>,
 ): (JobValue | undefined)[] {
   const choose = (isModelAt: (place: number) => boolean): (JobValue | undefined)[] => {
     const taken = new Set<JobValue>();

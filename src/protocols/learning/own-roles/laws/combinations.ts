@@ -143,7 +143,9 @@ export class Combinations {
       const shift = vector.firstId - firstId;
       for (let place = Math.max(0, -shift); place < vector.factors.length; place += 1) {
         const part = factor * vector.factors[place]!;
-        const isHidden = hiddenRound >= 0 && this.#trainings.get(vector.firstId + place)!.round <= hiddenRound;
+        const isHidden =
+          hiddenRound === Infinity ||
+          (hiddenRound >= 0 && this.#trainings.get(vector.firstId + place)!.round <= hiddenRound);
         if (!isHidden) factors[place + shift]! += part;
         else if (Math.abs(part) > factorMin) factors[place + shift] = 1;
       }
@@ -153,7 +155,9 @@ export class Combinations {
 
   /** What an own job makes of its inputs. Each of their trainings has a part in it, by a factor that is unknown. */
   mix(inputs: readonly Combination[]): Combination {
-    const all = this.combine(inputs.map((input) => [{ ...input, hiddenRound: Infinity }, 1]));
+    const all = this.combine(
+      inputs.map(({ firstId, factors }) => [{ firstId, factors, isExact: false, hiddenRound: Infinity }, 1]),
+    );
     const hiddenRound = this.listTrainings(all).reduce((newest, { round }) => Math.max(newest, round), -1);
     return { ...all, isExact: false, hiddenRound };
   }

@@ -37,8 +37,9 @@ function findFailingRoles(id: LawId, protocol: LawfulProtocol, setting: LawSetti
 
 function describeRemedy(check: LawCheck, protocol: LawfulProtocol, { stated }: LawSetting): string {
   const { law: id, waiver = id, isUnjudged } = check;
-  if (isUnjudged === true)
+  if (isUnjudged === true) {
     return `Remove ${id === 'staleness' ? 'discounted, or staleness,' : id} from learning(…), or combine the updates by the jobs merge and sum`;
+  }
   if (stated.has(nameLaw(id))) return 'The scenario states this law under expect';
   if (isLearnedLaw(id)) return `If you intend that, give learning(…) the part waives: ['${waiver}']`;
   if (protocol[id] !== undefined) return `That is not what learning(…) declares as ${id}`;

@@ -9,7 +9,15 @@ import { isModel } from '../value-choice.ts';
 import { declaredLawIds, type Declarations, type LawCheck, type LawId } from './catalogue.ts';
 import { Combinations, nothing, type KnownVector } from './combinations.ts';
 import { HistoryLaws } from './history-laws.ts';
-import { isJobNote, jobNoteKind, savedNoteKind, wiringNoteKind, type JobNote, type WiringNote } from './notes.ts';
+import {
+  isJobNote,
+  isWiringNote,
+  jobNoteKind,
+  savedNoteKind,
+  wiringNoteKind,
+  type JobNote,
+  type WiringNote,
+} from './notes.ts';
 import {
   deriveMix,
   deriveSum,
@@ -31,6 +39,8 @@ export interface LawfulProtocol extends Declarations {
 }
 
 const { isKind } = observing<{ 'job-done': JobDone }>();
+
+const isSentNote = (one: Observation): one is Observation<string, SentNote> => one.kind === sentKind;
 
 const faultKinds = ['world-fault-hit', 'world-killed', 'world-left', 'world-restored'];
 
@@ -112,8 +122,8 @@ export class LawJudge {
     }
     if (kind === 'world-run-ended') return data['complete'] === true ? this.#judgeEnd() : [];
 
-    if (kind === wiringNoteKind) {
-      const wiring = data as WiringNote;
+    if (isWiringNote(observation)) {
+      const wiring = observation.data;
       this.#notes.set(node, { wiring });
       recordFirstWeights(
         this.combinations,
@@ -125,7 +135,7 @@ export class LawJudge {
       this.#histories.noteSaved(node, Number(data['round']));
       this.#wiring.noteSaved(node, Number(data['round']));
     }
-    if (kind === sentKind && honest) this.#noteSent(observation, data as SentNote);
+    if (isSentNote(observation) && honest) this.#noteSent(observation, observation.data);
     if (kind === longTimerKind) this.#turns.noteTimer(observation);
     if (kind === 'world-restored') this.#incarnations.set(node, Number(data['incarnation']));
     if (faultKinds.includes(kind)) this.#turns.noteWorldEvent(observation);

@@ -41,3 +41,6 @@ export type WiringNote = {
   readonly settings: readonly (readonly [slot: string, value: number | string | boolean])[];
   readonly gives: readonly (readonly [slot: string, bytes: string])[];
 };
+
+/** Whether an observation is the note of what a job has read and given. */
+export const isWiringNote = (one: Observation): one is Observation<string, WiringNote> => one.kind === wiringNoteKind;
