@@ -15,7 +15,9 @@ let folder = '';
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'orrery-ci-'));
-  cpSync(join(repositoryRoot, '.ci'), join(folder, 'clone', '.ci'), { recursive: true });
+  for (const name of ['.ci', '.python-version']) {
+    cpSync(join(repositoryRoot, name), join(folder, 'clone', name), { recursive: true });
+  }
 });
 
 afterEach(() => {

@@ -1,8 +1,8 @@
 /**
  * Bounds the memory that one peer can take, whether it is a member, a guest or a stranger. Every connection passes here.
  *
- * libp2p collects a multiplexer frame of any announced length, and bounds each stream but not their sum. It has no
- * public view of most of its buffers, so this file reads its private fields.
+ * libp2p bounds each stream, but not their sum. It has no public view of most of its buffers, so this file reads its
+ * private fields.
  */
 import type { MessageStream, Stream } from '@libp2p/interface';
 import { assert } from '../../../kernel/assert.ts';
@@ -126,8 +126,12 @@ export class Buffers {
     yamux.onData = (message) => {
       this.#messageBytes = message.byteLength;
       this.#grow(message.byteLength);
-      decode(message);
-      if (announcedLengthOf(yamux) > this.#parts.limits.windowBytesMax) this.#abortConnections('tooLarge');
+      try {
+        decode(message);
+      } finally {
+        // Yamux throws at such a frame too, but would close only this connection, and tell nobody why.
+        if (announcedLengthOf(yamux) > this.#parts.limits.windowBytesMax) this.#abortConnections('tooLarge');
+      }
     };
 
     const create = yamux.onCreateStream.bind(yamux);

@@ -130,8 +130,6 @@ export function resume(stream: Stream): void {
   if (stream.readStatus !== 'paused') return;
   try {
     stream.resume();
-    // A listener may have paused it again, after which libp2p has still told Yamux to keep the window open.
-    if (stream.readStatus === 'paused') (stream as Stream & { sendPause(): void }).sendPause();
   } catch {
     // libp2p first emits the waiting bytes, and then tries to notify a peer that may be gone already.
   }

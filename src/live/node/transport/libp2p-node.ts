@@ -28,7 +28,7 @@ import type { Gater } from './connection-gater.ts';
 import { withHandshakeLimit } from './handshake-bytes.ts';
 import { HolePunching, type HolePunchingComponents } from './hole-punching.ts';
 import { leanCrypto } from './lean-cipher.ts';
-import { batchWindowUpdates, joinWrites } from './lean-frames.ts';
+import { joinWrites } from './lean-frames.ts';
 import { peersMaxOf, type Relaying, type TransportLimits, type TransportOptions } from './options.ts';
 import { proxiedTcp } from './proxied-tcp.ts';
 import { withFlowControl } from './relay-flow.ts';
@@ -101,7 +101,6 @@ function patientYamux(circuitsMax: number, { streamOpened, roster, buffersOf }: 
     createStreamMuxer: (stream) => {
       const peer = peersOfStreams.get(stream)!;
       const muxer = (roster.nodeOf(peer) === undefined ? narrow : inner).createStreamMuxer(stream);
-      batchWindowUpdates(muxer);
       catchWindowUpdates(muxer);
       onRemoteStream(muxer, () => streamOpened(peer));
       buffersOf(peer).watch(stream, muxer);

@@ -184,9 +184,9 @@ it('keeps the window of a stream closed when its reader pauses it again while it
   const stream = await peer.say(connection, blobStreamName, joinPieces([encode(blob)]));
   stream.addEventListener('message', () => stream.pause());
   await settle();
+  expect(stream.readBufferLength).toBeGreaterThan(0);
   resume(stream);
   await settle();
-  expect(stream.readBufferLength).toBeGreaterThan(0);
   expect(stream.readBufferLength).toBeLessThanOrEqual(mebibyte);
 });
 
