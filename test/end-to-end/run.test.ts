@@ -21,6 +21,7 @@ describe('a run that passes', () => {
 
     const run = join(folder, 'runs', 'small', '7');
     expect(readdirSync(run).sort()).toEqual([
+      'attendance.csv',
       'checkpoint',
       'events',
       'journal.jsonl',

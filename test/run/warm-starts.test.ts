@@ -86,7 +86,8 @@ function hunter(): (scenario: ResolvedScenario) => Promise<object> {
     const causes = seedsFrom(1, execution.hashes.records)
       .map((event) => ancestors(event, 2).at(-1)?.sequence)
       .join();
-    return { ...figures, ...trialEnd(execution), causes, intent: intent.take() };
+    const outcome = { ...figures.outcome, makeAttendanceFile: figures.outcome.makeAttendanceFile?.() };
+    return { ...figures, ...trialEnd(execution), outcome, causes, intent: intent.take() };
   };
 }
 

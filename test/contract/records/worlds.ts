@@ -10,6 +10,7 @@ import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { LiveNode } from '../../../src/live/node/host/live-node.ts';
 import { unconducted } from '../../../src/live/node/host/orders.ts';
 import { nodesOfBackup, readBackedUp, writeBackup } from '../../../src/live/node/storage/backup.ts';
+import { Passphrase } from '../../../src/live/node/storage/encryption.ts';
 import { copyStorage, replaceStorage } from '../../../src/live/node/storage/node-copy.ts';
 import { openNodeFolder } from '../../../src/live/node/storage/open-node-folder.ts';
 import type { Transport } from '../../../src/live/node/transport/transport.ts';
@@ -92,11 +93,14 @@ const liveWith =
   };
 
 async function throughEncryptedBackup(path: string): Promise<void> {
-  vi.stubEnv('ORRERY_BACKUP_PASSPHRASE', 'the passphrase of a test');
+  const passphrase = 'the passphrase of a test';
+  vi.stubEnv('ORRERY_BACKUP_PASSPHRASE', passphrase);
   onTestFinished(() => void vi.unstubAllEnvs());
   const backup = join(temporaryFolder(), 'backup');
   const copy = { secret: new Uint8Array(32), lives: 1, ...copyStorage(path) };
-  writeBackup(backup, [{ node: 'keeper-00', scenario: 'records', publicKey: '0'.repeat(64), takenAtMs: 0, copy }]);
+  writeBackup(backup, [{ node: 'keeper-00', scenario: 'records', publicKey: '0'.repeat(64), takenAtMs: 0, copy }], {
+    passphrase: new Passphrase(Buffer.from(passphrase), 'a test'),
+  });
   const [listed] = nodesOfBackup(backup);
   expect(listed).toMatchObject({ isEncrypted: true });
   await replaceStorage(path, readBackedUp(backup, listed!));

@@ -102,6 +102,8 @@ function wordsOf(options: Options): object {
   // DP-SGD refuses statistics, which its pairs with the models show.
   const words = Object.assign(
     includes(options, /dp-sgd/u) ? { model: './plain.mjs' } : {},
+    // Six updates are too few for these rules to bear an attacker, which they otherwise must.
+    includes(options, /krum|bulyan/u) && { byzantine: 0 },
     ...options.map((option) => option.words),
   );
   return includes(options, /batchnorm/u) && 'personal' in words ? { ...words, personal: ['1'] } : words;

@@ -50,7 +50,7 @@ export class OwnRounds {
       update: this.store.put(bytesOfFloats(Float32Array.from(numbers))),
     }));
     const input = { model: options.model, weights: latest.weights, before: null, rule: options.aggregate, updates };
-    const fields = mergeFields(options, round, latest.state ?? null);
+    const fields = mergeFields(options, { round, state: latest.state ?? null });
     this.latest = mergeTask.run({ ...input, ...fields } as never, { ...contextOf(this.store), ...more }) as NextModel;
     this.round += 1;
     return this;

@@ -112,7 +112,7 @@ export class Rounds {
       updates,
       before: null,
       rule: options.aggregate,
-      ...mergeFields(options, round, state),
+      ...mergeFields(options, { round, state }),
     });
     this.round += 1;
     return this;

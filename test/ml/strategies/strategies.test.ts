@@ -52,7 +52,7 @@ describe('the server', () => {
       const common = {
         seed: 1,
         weights: rounds.latest.weights,
-        ...mergeFields(rounds.options, 2, rounds.latest.state!),
+        ...mergeFields(rounds.options, { round: 2, state: rounds.latest.state! }),
       };
       const led = rounds.run<{ total: BlobRef }>('merge-sums', { ...common, parts });
       expect(led).toMatchObject(rounds.merge(updates).latest);

@@ -16,13 +16,13 @@ function lostChild(died: (words: string) => void): NodeChild {
 }
 
 test('a process that fails says by its last lines why', async () => {
-  const { promise: died, resolve } = Promise.withResolvers<string>();
+  const { promise: died, resolve } = Promise.withResolvers<Error>();
   const child = lostChild(resolve);
   const started = child.ask({ kind: 'start', node: 'worker-00', secret: new Uint8Array(32), standing: unconducted });
   await expect(started).rejects.toThrow(
     /^its process ended with code 1; its last lines:\n[^]*ENOENT[^]*network\.cbor/u,
   );
-  expect(await died).toContain('network.cbor');
+  expect((await died).message).toContain('network.cbor');
   // Whoever asks later is not left waiting.
   await expect(child.ask({ kind: 'stop', node: 'worker-00' })).rejects.toThrow('its process ended with code 1');
 });
@@ -44,7 +44,7 @@ test('the process of a node keeps no memory for each of its threads', async () =
     '--import=data:text/javascript,console.error(process.env.MALLOC_ARENA_MAX);process.exit()',
   );
   onTestFinished(() => void vi.unstubAllEnvs());
-  const { promise: died, resolve } = Promise.withResolvers<string>();
+  const { promise: died, resolve } = Promise.withResolvers<Error>();
   lostChild(resolve);
-  expect(await died).toBe('its process ended with code 0; its last lines:\n  1');
+  expect((await died).message).toBe('its process ended with code 0; its last lines:\n  1');
 });

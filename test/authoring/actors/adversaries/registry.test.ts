@@ -161,7 +161,9 @@ it('what a forger asks for is what the task of forging takes', () => {
   for (const { name } of forgers) {
     const liar = new SteppedLiar(name);
     liar.says(training(1));
-    const [command] = liar.hears(trained(1, blobNamed('a'))).say as unknown as [{ task: string; input: never }];
+    // An omniscient attack forges when its timer ends.
+    const said = [...liar.hears(trained(1, blobNamed('a'))).say, ...liar.notices({ type: 'adversary/round-1' }).say];
+    const command = said.find(({ type }) => type === 'compute') as unknown as { task: string; input: never };
     expect(command.task).toBe(forgeTask.name);
     expect(forgeTask.work(command.input)).toBeGreaterThan(0);
   }

@@ -34,7 +34,7 @@ test('a hunt without faults to draw offers a command at its start and under its 
   const long = await hunt('--set', 'training.rounds=2', '--coverage', join(folder, 'coverage.json'));
   expect(long.results).toContain(`    ${offer}`);
 
-  const guided = [...command.split(' ').slice(2), ...flags, '--runs', '8', '--out', join(folder, 'guided')];
+  const guided = [...command.split(' ').slice(2), ...flags, '--runs', '40', '--first', '--out', join(folder, 'guided')];
   // The server of flat.ts merges even if no update has come, which only faults can show.
   const found = (await orrery(guided, engine)).results.join('\n');
   expect(found).toMatch(/fail: every job can succeed \(run \d+, \d+ faults?\)/u);

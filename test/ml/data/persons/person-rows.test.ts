@@ -132,12 +132,11 @@ describe('dealing', () => {
   );
 
   test("keeps a person whole among the public rows and the shares of a user's own roles", () => {
-    const learners = { role: 'worker', count: 3 };
     const options = {
       train: { blob: 'own' },
       partition: { name: 'iid' },
       seed: 1,
-      learners,
+      nodes: [0, 1, 2].map((index) => makeNodeId('worker', index)),
       clientTest: 0.2,
       publicRows: 10,
     };
