@@ -86,7 +86,9 @@ function installIn(home: string, machine: Machine): void {
   mkdirSync(home);
   cpSync(packedTarball(), join(home, 'orrery-VERSION.tgz'));
   shellIn(home, machine)(makeFolder!);
-  expectLightInstallation(join(home, 'first'), machine, installTarball!);
+  // Under an older Node, npm warns of `engines` and installs, unless it is strict.
+  const install = machine.node === nodes.tooOld ? installTarball!.replace('--engine-strict ', '') : installTarball!;
+  expectLightInstallation(join(home, 'first'), machine, install);
 }
 
 /** Writes further projects below the guide's, whose packages they use. `projects` has the flags by folder. */

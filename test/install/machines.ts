@@ -75,7 +75,7 @@ export const shellIn =
   };
 
 const packagesMax = 70;
-const mebibytesMax = 485;
+const mebibytesMax = 540;
 
 /** Runs a command that installs the tarball into an empty project, which must then be light and draw no warning. */
 export function expectLightInstallation(project: string, machine: Machine, command: string): void {

@@ -104,7 +104,11 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./flower-project.ts')).compareRuns(repeat),
   },
-  { name: 'plain-loop', byNameOnly: true, take: async (repeat) => (await import('./plain-loop.ts')).besidePlainLoop(repeat) },
+  {
+    name: 'plain-loop',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./plain-loop.ts')).besidePlainLoop(repeat),
+  },
   { name: 'pfl', byNameOnly: true, take: async (repeat) => (await import('./pfl.ts')).besidePfl(repeat) },
   { name: 'byzfl', byNameOnly: true, take: async (repeat) => (await import('./byzfl.ts')).besideByzfl(repeat) },
   { name: 'long-log', byNameOnly: true, take: async (repeat) => (await import('./long-log.ts')).longLog(repeat) },

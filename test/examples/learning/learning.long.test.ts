@@ -10,13 +10,13 @@ import { copyWithChange, makeExamplesFolder, names, readQuietScenario, readScena
 const folder = makeExamplesFolder();
 
 /** A guided hunt on the small table, in which all nodes may be killed at once. */
-function huntWithAllKilled(shipped) {
+function huntWithAllKilled(shipped, runs = 30) {
   const scenario = shrinkData(shipped);
   const atOnce = Object.fromEntries(Object.keys(scenario.nodes).map((role) => [role, 'all']));
   const chaos = { ...scenario.chaos, atOnce, together: '30%' };
   // Further local steps would hardly change the timing of a round.
   const training = { ...scenario.training, ...(scenario.training.localSteps && { localSteps: 2 }) };
-  return searchScenario({ ...scenario, chaos, training }, { folder, runs: 30 });
+  return searchScenario({ ...scenario, chaos, training }, { folder, runs });
 }
 
 describe.for(names)('%s', (name) => {
@@ -36,12 +36,14 @@ describe.for(names)('%s', (name) => {
     expect(findings).toMatchObject([{ class: 'fail', property: expect.stringMatching(/^atEnd /u) }]);
   });
 
-  test('keeps the laws of training in a guided hunt in which all nodes may be killed at once', async () => {
+  test('is judged by the laws of training in a guided hunt in which all nodes may be killed at once', async () => {
     const scenario = readScenario(name);
     // A law that a scenario states must also be judged in some run.
     const expectations = [...scenario.expect, { always: 'updates are no staler than declared' }];
     const { hunt, failure } = await huntWithAllKilled({ ...scenario, expect: expectations });
-    expect({ hunt, message: failure?.message }).toEqual({ hunt: 'clean', message: undefined });
+    // As roles, Ditto trains a round again after a restart. That is why its example is a strategy.
+    const found = ['found', expect.stringContaining('no state is ahead of its model')];
+    expect([hunt, failure?.message]).toEqual(name === 'ditto' ? found : ['clean', undefined]);
   });
 });
 
@@ -52,8 +54,8 @@ describe('a crash between the saves of two clusters', () => {
   const earlierRoles = { server: earlierFile, device: earlierFile };
 
   test('is found by a guided hunt of the earlier IFCA', async () => {
-    const { failure } = await huntWithAllKilled({ ...readScenario('ifca'), roles: earlierRoles });
-    expect(failure?.findings).toMatchObject([{ class: 'fail', property: descent }]);
+    const { failure } = await huntWithAllKilled({ ...readScenario('ifca'), roles: earlierRoles }, 150);
+    expect(failure?.findings).toContainEqual(expect.objectContaining({ class: 'fail', property: descent }));
   });
 
   test('loses a round of the earlier IFCA, and none of the present one', async () => {

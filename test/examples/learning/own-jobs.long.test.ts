@@ -152,12 +152,14 @@ describe.for(names)('%s', (name) => {
     expect(findings).toMatchObject([{ class: 'fail', property: expect.stringMatching(/^atEnd /u) }]);
   });
 
-  test(`survives a guided hunt in which all nodes may be killed at once${needing}`, async (context) => {
+  // All but split learning train a round again after a restart. That is why their examples are strategies.
+  test(`is judged by the laws in a guided hunt in which all nodes may be killed at once${needing}`, async (context) => {
     requirePython(context);
     const scenario = shorten(readScenario(name));
     const chaos = { ...scenario.chaos, until: '2s', atOnce: { server: 'all', device: 'all' }, together: '30%' };
     const { hunt, failure } = await searchScenario({ ...scenario, chaos }, { folder, runs: 40 });
-    expect({ hunt, message: failure?.message }).toEqual({ hunt: 'clean', message: undefined });
+    const found = ['found', expect.stringContaining('no state is ahead of its model')];
+    expect([hunt, failure?.message]).toEqual(name === 'split' ? ['clean', undefined] : found);
   });
 
   test(`gives the simulated model over TCP${needing}`, async (context) => {

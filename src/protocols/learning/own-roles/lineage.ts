@@ -124,7 +124,7 @@ export class Lineage {
     return this.#values.get(bytes) ?? [];
   }
 
-  /** The last attempt at the step of a value that has given the same bytes. An earlier one is as good as abandoned. */
+  /** The job that counts for a value. An attempt that was repeated counts only for bytes that no other job has made. */
   findLastMaker({ bytes, slot, job }: JobValue): Job {
     // The tag of an own job may name its attempt, but that of a sum tells steps apart.
     const isAttempt = ({ job: other }: JobValue): boolean =>
@@ -132,7 +132,9 @@ export class Lineage {
       other.round === job.round &&
       other.kind === job.kind &&
       (job.kind !== 'sum' || other.note?.tag === job.note?.tag);
-    return this.listValues(bytes).findLast((other) => other.slot === slot && isAttempt(other))?.job ?? job;
+    const equal = this.listValues(bytes);
+    const last = equal.findLast((other) => other.slot === slot && isAttempt(other))?.job ?? job;
+    return last.isSuperseded ? (equal.findLast((other) => !other.job.isSuperseded)?.job ?? last) : last;
   }
 
   /** Enters weights that hold no training of this run. */

@@ -50,7 +50,10 @@ const preferences: readonly ((value: JobValue, wish: Wish) => boolean)[] = [
   ({ job }, { beside }) => job.node === beside,
   ({ job }, { round }) => job.round <= round,
   // Peers keep copies of each other's values, whereas a server that passes its model on has begun a new round with it.
-  (value, { node, role }) => value.job.node === node || value.job.role !== role || isOriginal(value),
+  (value, { node, role }) =>
+    value.job.node === node ||
+    (value.job.role !== role && !['train', 'fit'].includes(value.job.kind)) ||
+    isOriginal(value),
   ({ readers }, { node, round, isItem }) =>
     isItem && readers.every(({ job }) => job.node !== node || job.round === round),
 ];

@@ -88,8 +88,13 @@ describe('the tools', () => {
     [(weights) => ({ near: { weights, strength: -1 } }), 'write { weights, strength }, with a strength from 0'],
     [() => ({ rate: 1e38, weightDecay: 1e38 }), 'is not finite'],
   ])('minimize refuses the changes %s', async ([makeChanges, message]) => {
-    const own = makeDescent('ran', (weights, tools) => tools.minimize(weights, tools.modelGradients, makeChanges(weights)));
-    const { events } = await runOwnJobs({ jobs: [own], start: (node) => own(node, { round: 1, weights: first(node) }) });
+    const own = makeDescent('ran', (weights, tools) =>
+      tools.minimize(weights, tools.modelGradients, makeChanges(weights)),
+    );
+    const { events } = await runOwnJobs({
+      jobs: [own],
+      start: (node) => own(node, { round: 1, weights: first(node) }),
+    });
     expect(events[0].reason).toContain(message);
   });
 

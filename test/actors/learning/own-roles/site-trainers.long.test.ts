@@ -29,7 +29,8 @@ test('a PyTorch trainer trains with Opacus until the budget is spent (needs opac
   const { events, run } = await probeSite(steps, { files, training: { ...training, privacy } });
   expect(outcomesOf(events)).toEqual(['trained', 'trained', expect.stringContaining('budget is spent'), 'evaluated']);
   expect(dataOf(run, 'update-released').map(({ isNoised }) => isNoised)).toEqual([true, true]);
-  expect([events[3].loss, events[3].scores.noised.scores.persons]).toEqual([0, 40]);
+  // The count of 40 persons has noise too.
+  expect([events[3].loss, events[3].scores.noised.scores.persons]).toEqual([0, expect.closeTo(40, -1)]);
 });
 
 test("a trainer's function can read the site's files, so it needs the policy even without rows", async (context) => {

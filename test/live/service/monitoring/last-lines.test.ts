@@ -33,7 +33,7 @@ test('an actor that crashes while its process lives', async () => {
 });
 
 test('a process that is killed in the middle of a step', async () => {
-  const words = await crashOf('tcp', "process.kill(process.pid, 'SIGUSR2')");
+  const words = await crashOf('tcp', "process.kill(process.pid, 'SIGALRM')");
   expect(words).toMatch(/^its process ended with /u);
   expect(words.endsWith(lastLines), words).toBe(true);
 });
