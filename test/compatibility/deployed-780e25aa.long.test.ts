@@ -5,12 +5,24 @@
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import type { NodeProcess } from '../end-to-end/node-process.ts';
+import type { Start } from '../end-to-end/orrery-process.ts';
 import { shareProcessForNodes } from '../end-to-end/warm-command-line.ts';
 import { patiently } from '../support/patience.ts';
 import { DeployedProject } from './deployed-project.ts';
 import { findNodes, findSites, listReleasedFigures, readReleases } from './deployments.ts';
 
 const start = shareProcessForNodes();
+
+/** Starts nodes in a process whose clock begins at this moment. */
+function startAt(moment: string): Start {
+  const shift = `const{now}=Date;Date.now=()=>now()-${Date.now() - Date.parse(moment)}`;
+  const environment = { NODE_OPTIONS: `--import=data:text/javascript,${shift}` };
+  const startShared = shareProcessForNodes();
+  return (words, surroundings) => startShared(words, { ...surroundings, environment });
+}
+
+/** The consent of the recorded market job has ended on 2027-01-06. */
+const startWithinConsent = startAt('2027-01-05T14:00:00Z');
 
 let project: DeployedProject;
 
@@ -109,6 +121,7 @@ test.each([
 });
 
 test('a posted job on two providers goes on under its terms, and ends with the same model', async () => {
+  project = new DeployedProject('780e25aa', startWithinConsent);
   const { stopped, end } = readRecorded('market-4');
   expect(stopped.done, 'the job was stopped early').toBeLessThan(end.done);
   await startNetwork('market-4');
