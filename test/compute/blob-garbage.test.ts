@@ -6,7 +6,7 @@ import type { NamedBlob } from '../../src/compute/thread-messages.ts';
 
 test('a dropped shared buffer is freed once enough blobs were counted, and cached code stays valid', async () => {
   const tag = cachedDataVersionTag();
-  const garbage = new BlobGarbage({ youngBytes: 1, fullBytes: 2 ** 32 });
+  const garbage = new BlobGarbage({ youngBytes: 1, fullBytes: 2 ** 32, marginBytes: 0 });
   const half: NamedBlob = [{ blob: '', bytes: 2 ** 31 }, new Uint8Array()];
   const dropped = new WeakRef(new SharedArrayBuffer(1_024));
   await setImmediate(); // A weak reference holds its target until the turn ends.

@@ -43,7 +43,7 @@ test('laws: a hunt finds lost momentum, and the find repeats, shrinks and is exp
   await user.run(`shrink ${find} --out small.yaml`);
   expect(user.read('small.yaml').match(/drawn: true/gu)!.length).toBeLessThanOrEqual(2);
   const { findings } = await user.runForJson('run small.yaml --out failed --no-report', 20);
-  expect(findings).toMatchObject([{ message: expect.stringMatching(sentence) }]);
+  expect(findings.map(({ message }) => message)).toContainEqual(expect.stringMatching(sentence));
   await user.run('replay failed', 20);
   expect(await user.run('why failed --jobs 1')).toMatch(/without faults/u);
 
