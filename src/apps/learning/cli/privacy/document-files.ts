@@ -5,6 +5,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { requireText } from '../../../../kernel/text/text-encoding.ts';
+import { joinLines } from '../../../../ml/data/table/text.ts';
 import { keepFileOutOfGit } from '../../../../platform/git-ignore.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
@@ -148,22 +149,8 @@ export function writePrivately(file: string, text: string): void {
   createFile(file, text, { mode: 0o600 });
 }
 
-/** Lines are written in pieces of about this many characters, so that no file is in memory as a whole. */
-const pieceLength = 65_536;
-
-function* joinIntoPieces(lines: Iterable<string>): Generator<string> {
-  let piece = '';
-  for (const line of lines) {
-    piece += `${line}\n`;
-    if (piece.length < pieceLength) continue;
-    yield piece;
-    piece = '';
-  }
-  yield piece;
-}
-
 /** Into a new file, or else to standard output. */
 export function writeLines(lines: Iterable<string>, out: string | undefined, terminal: Terminal): void {
-  if (out !== undefined) return createFileOfPieces(out, joinIntoPieces(lines));
+  if (out !== undefined) return createFileOfPieces(out, joinLines(lines));
   for (const line of lines) terminal.result(line);
 }
