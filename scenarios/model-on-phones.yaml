@@ -17,7 +17,7 @@ placement:
   servers: { layer-server-01: { layers: [0, 4] }, layer-server-02: { layers: [4, 8] }, layer-server-03: { layers: [4, 8] } }
 devices:
   # The model is tiny, so memory, speed, battery and the time to cool are scaled down too.
-  # A real model needs real phones: see ../models/smollm2-on-phones.yaml.
+  # A real model needs real phones: see models/smollm2-on-phones.yaml.
   - { nodes: { layer-server: all }, profile: phone, memory: 1400 KiB, speed: 50 MFLOP/s, battery: 200, charge: 80%, cooling: 5s }
   # Clients prefer phones that are plugged in.
   - { nodes: { layer-server: 1..3 }, plugged: true }

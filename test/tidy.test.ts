@@ -148,7 +148,7 @@ test('dependencies are pinned, explained and locked without a registry', () => {
 });
 
 test('links in documents lead to files that exist', () => {
-  const documents = globSync('{*,{docs,examples,canaries,tools}/**/*}.md', {
+  const documents = globSync('{*,{docs,examples,test/canaries,tools}/**/*}.md', {
     cwd: repositoryRoot,
     exclude: ['**/node_modules'],
   });

@@ -97,7 +97,7 @@ const checkoutPackages = [
 const checkoutFiles = [
   'bin/',
   'src/',
-  'models/tiny/',
+  'scenarios/models/tiny/',
   'assets/operator/',
   'reports/charts/',
   'schemas/',

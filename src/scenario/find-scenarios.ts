@@ -20,7 +20,7 @@ export interface FoundScenario {
 }
 
 /** These are searched at any depth, and their subfolders may have names such as `tests`. */
-export const usualFolders: readonly string[] = ['scenarios', 'examples', 'canaries'];
+export const usualFolders: readonly string[] = ['scenarios', 'examples'];
 
 const alwaysSkipped = /^\.|^node_modules$/u;
 /** Folders of dependencies, results and test fixtures. */

@@ -35,9 +35,9 @@ export async function serveSimulatorPage(): Promise<{ readonly address: string; 
     ['/worker.js', [script, await bundled({ entryPoints: ['src/browser/worker.ts'] })]],
   ]);
   // esbuild leaves the addresses of the tiny model as they are.
-  const tiny = join(repositoryRoot, 'models', 'tiny');
+  const tiny = join(repositoryRoot, 'scenarios', 'models', 'tiny');
   for (const name of readdirSync(tiny)) {
-    files.set(`/models/tiny/${name}`, ['application/octet-stream', readFileSync(join(tiny, name))]);
+    files.set(`/scenarios/models/tiny/${name}`, ['application/octet-stream', readFileSync(join(tiny, name))]);
   }
   const server = createServer(({ url }, response) => {
     const file = files.get(url ?? '');

@@ -30,7 +30,7 @@ const budget = 40;
 const healthySeeds = 3;
 
 test('every folder of canaries is in the list', () => {
-  const folders = globSync('canaries/*/found.yaml', { cwd: repositoryRoot }).map(dirname);
+  const folders = globSync('test/canaries/*/found.yaml', { cwd: repositoryRoot }).map(dirname);
   expect(folders.sort()).toEqual(canaries.map(({ file }) => dirname(file)));
 });
 

@@ -6,7 +6,7 @@ import { searchScenario } from '../../src/testing/search-scenario.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const file = join(repositoryRoot, 'test/guide-hunts/replaced-vote-keys.yaml');
-const planted = { 'roles.validator': join(repositoryRoot, 'canaries/keys/kept-keys.ts') };
+const planted = { 'roles.validator': join(repositoryRoot, 'test/canaries/keys/kept-keys.ts') };
 
 test('a validator that keeps the keys of an earlier epoch fails the hunt, but only under faults', async () => {
   const { failure } = await searchScenario(file, { runs: 30, set: planted });

@@ -1,6 +1,5 @@
 /** Each of the thirty known faults is found under its name and shrunk, and the sound system passes the same hunt. */
 import { assert, expect, test } from 'vitest';
-import { blockUs } from '../../canaries/known-faults/parts.ts';
 import { sizesOf } from '../../src/analysis/shrink/passes.ts';
 import { shrinkScenario } from '../../src/analysis/shrink/shrink.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
@@ -8,6 +7,7 @@ import { checkMarket, endOf, knownFaults, runWith } from '../support/bugs/known-
 import { randomInt } from '../support/random.ts';
 import { sampled } from '../support/sampled.ts';
 import { seedsFrom } from '../support/simulations/shipped-scenarios.ts';
+import { blockUs } from './known-faults/parts.ts';
 
 const seeds = seedsFrom(1, 40);
 const never = new AbortController().signal;

@@ -1,8 +1,8 @@
 /** The known faults in brief. All thirty are hunted and shrunk in known-faults.long.test.ts. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { plantNames } from '../../canaries/known-faults/plants.ts';
 import { checkMarket, knownFaults, runWith } from '../support/bugs/known-faults.ts';
+import { plantNames } from './known-faults/plants.ts';
 
 test('thirty faults can be planted, and each has a property of its own', () => {
   expect(plantNames).toEqual(['none', ...Object.keys(knownFaults)]);

@@ -12,7 +12,7 @@ test.each([
   ['begun-again', 'a training runs once'],
   ['assumed-approval', 'no site trains without approval'],
 ])('%s breaks "%s", but only under faults', async (name, property) => {
-  const file = join(repositoryRoot, `canaries/stewards/${name}.yaml`);
+  const file = join(repositoryRoot, `test/canaries/stewards/${name}.yaml`);
   const { failure, runs } = await searchScenario(file, { runs: 200 });
   expect(failure?.findings[0]).toMatchObject({ class: 'fail', property });
 

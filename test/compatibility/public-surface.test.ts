@@ -22,6 +22,8 @@ const deleted: readonly RegExp[] = [
   /^orrery\/protocols\/(?:htx|sphinx|vm)\/\w+: (?:advance|Step|Hop|Product|ProductHook)$/u,
   // This example is one Python file now.
   /^further files that ship: examples\/learning\/fedproto\.ts$/u,
+  // These files lie below `scenarios` now. The manual's commands take a soak by its name.
+  /^further files that ship: (?:models|soaks)\//u,
   // Second spellings.
   /^scenario files: (?:draws|(?:faults|operate)\[\]\.at\.record|[\w-]+\.model = quadratic)(?: = |$)/u,
   // Keys and words that only selected an earlier behaviour.

@@ -5,11 +5,10 @@ import type { Lists } from './promises.ts';
 const namedByUsers = [
   'examples/*.ts',
   'examples/**/*.{yaml,asm}',
-  'models/*.yaml',
+  'scenarios/{models,soaks}/*.yaml',
   'scenarios/trainers/*.py',
   'schemas/*.json',
   'sims/common/*.yaml',
-  'soaks/*.yaml',
 ];
 
 export function shipped(checkout: string): Lists {

@@ -36,7 +36,7 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'guides/programs': {},
   'guides/ready-checkers': {},
   'guides/roles': {},
-  'guides/searching': { setUp: 'cp "$CHECKOUT"/canaries/small/two-phase/* .' },
+  'guides/searching': { setUp: 'cp "$CHECKOUT"/test/canaries/small/two-phase/* .' },
   'guides/state': {},
   'guides/studies': { setUp: 'cp node_modules/orrery/dist/examples/kv-store/* .' },
   'guides/vault': {},

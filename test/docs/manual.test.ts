@@ -32,7 +32,7 @@ test("grep finds each of the field's terms in the page about it", () => {
 });
 
 test('the source files that pages name exist', () => {
-  const sourcePath = /(?<=`)(?:src|test|tools|assets|examples|canaries)\/[a-z-]+\/[a-z\d/.-]+(?=`)/gu;
+  const sourcePath = /(?<=`)(?:src|test|tools|assets|examples)\/[a-z-]+\/[a-z\d/.-]+(?=`)/gu;
   const named = written.flatMap(([, text]) => proseOf(text).match(sourcePath) ?? []);
   const missing = named.filter((path) => !['', '.ts'].some((end) => existsSync(join(repositoryRoot, path + end))));
   // `echo` is the system that a reader adds.

@@ -17,7 +17,9 @@ const { scripts } = JSON.parse(read('package.json')) as { scripts: object };
 /** The verbs whose first argument is a scenario. */
 const scenarioVerbs = new Set(['run', 'hunt', 'soak', 'deploy', 'study', 'market estimate', 'privacy plan']);
 const isScenario = (name: string): boolean =>
-  name.endsWith('.yaml') ? exists(name) : ['scenarios', 'soaks'].some((folder) => exists(`${folder}/${name}.yaml`));
+  name.endsWith('.yaml')
+    ? exists(name)
+    : ['scenarios', 'scenarios/soaks'].some((folder) => exists(`${folder}/${name}.yaml`));
 
 const checkPath = (file: string): string[] => (exists(file) ? [] : [`there is no path ${file}`]);
 

@@ -3,7 +3,7 @@ about: >-
   A chain of 0.4.0 adopts rules 2, and two validators move to spare nodes with new vote keys, as in operate/runbook.md.
   The thief of the second key signs double votes for the epochs before and after that. Any node may be down or cut off
   meanwhile.
-roles: { validator: ../../canaries/keys/validator.ts }
+roles: { validator: ../canaries/keys/validator.ts }
 nodes: { validator: 6, light-client: 3 }
 simplex: { delta: 200ms, emptyBlockAfter: 300ms }
 chain: { snapshotEvery: 8, keepBlocks: 8 }

@@ -22,9 +22,9 @@ let failingSeed: number;
 const button = (name: string): Locator => page.getByRole('button', { name, exact: true });
 
 async function setUp(): Promise<void> {
-  const text = readFileSync('canaries/split-brain/split-brain.yaml', 'utf8').replace(
+  const text = readFileSync('test/canaries/split-brain/split-brain.yaml', 'utf8').replace(
     './',
-    `${resolve('canaries/split-brain')}/`,
+    `${resolve('test/canaries/split-brain')}/`,
   );
   folder = makeExplorerFolder({ 'split-brain': text });
   const results = await folder.command('hunt', file, '--seeds', '1..10', '--jobs', '1', '--json');

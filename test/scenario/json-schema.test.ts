@@ -91,7 +91,7 @@ describe('scenario.schema.json', () => {
 
   it('accepts every shipped scenario, with roles of its own or without, and is named by the others', () => {
     const accepts = check(JSON.parse(readFileSync(schemaFile, 'utf8')) as object);
-    const files = globSync('{scenarios,examples,canaries}/**/*.yaml', { cwd: root });
+    const files = globSync('{scenarios,examples,test/canaries}/**/*.yaml', { cwd: root });
     expect(files.length).toBeGreaterThan(20);
     for (const file of files) {
       const text = readFileSync(`${root}${file}`, 'utf8');

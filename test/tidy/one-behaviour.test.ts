@@ -25,7 +25,7 @@ test.each([
 });
 
 test('no shipped scenario, study, soak, template or example has a mark', () => {
-  const pattern = '{assets,canaries,examples,models,scenarios,sims,soaks,tools/bench}/**/*.{yaml,yml,json,ts,md}';
+  const pattern = '{assets,examples,scenarios,sims,test/canaries,tools/bench}/**/*.{yaml,yml,json,ts,md}';
   const files = globSync(pattern, { cwd: repositoryRoot, exclude: ['**/node_modules'] });
   expect(files).toContain(join('scenarios', 'kill-five-workers.yaml'));
   expect(files.flatMap((file) => listMarks(file, readFileSync(join(repositoryRoot, file), 'utf8')))).toEqual([]);

@@ -60,7 +60,7 @@ const emptyNames = /(?:^|[-.])(?:utils?|common|helpers?|misc|stuff)(?:[-.]|$)/u;
 const kebabCase = /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.[a-z0-9]+(?:-[a-z0-9]+)*)+$/u;
 
 function checkFileName({ path }: SourceFile): Finding[] {
-  if (!/^(?:src|page|test|tools|examples|canaries|bin|scenarios)\//u.test(path)) return [];
+  if (!/^(?:src|page|test|tools|examples|bin|scenarios)\//u.test(path)) return [];
   const findings: Finding[] = [];
   for (const part of path.split('/')) {
     if (!emptyNames.test(part)) continue;

@@ -14,22 +14,11 @@ export interface SourceFile {
 
 export const repositoryRoot = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
-const folders = [
-  'src',
-  'page',
-  'test',
-  'tools',
-  'examples',
-  'canaries',
-  'assets/templates',
-  'bin',
-  'scenarios',
-  'docs',
-  '.ci',
-];
-/** AssemblyScript, and what an earlier version wrote or is compared with. */
+const folders = ['src', 'page', 'test', 'tools', 'examples', 'assets/templates', 'bin', 'scenarios', 'docs', '.ci'];
+/** AssemblyScript, a model in the format of Hugging Face, and what an earlier version wrote or is compared with. */
 const kept: ReadonlySet<string> = new Set([
   'tools/assembly',
+  'scenarios/models/tiny',
   'test/compatibility/stored',
   'test/compatibility/promised.json',
 ]);

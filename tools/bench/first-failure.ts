@@ -213,7 +213,7 @@ export async function* measureFirstFailures(name: string, plan: HuntPlan): Async
     all.filter((bug) => plan.bugs.length === 0 || plan.bugs.some((part) => bug.name.includes(part))),
   );
   if (plan.other !== undefined) {
-    cpSync(join(ownRoot, 'canaries'), join(plan.other.root, 'canaries'), { recursive: true });
+    cpSync(join(ownRoot, 'test/canaries'), join(plan.other.root, 'test/canaries'), { recursive: true });
   }
 
   // One short, uncounted hunt of each kind fills the caches of compiled code.

@@ -1,5 +1,5 @@
 /**
- * The constants of the guided search, as tuned on the bugs in canaries/published and canaries/small.
+ * The constants of the guided search, as tuned on the bugs in test/canaries/published and test/canaries/small.
  *
  * A list holds alternatives: each use draws one item, so an item that appears twice is twice as likely. Most durations
  * are multiples of the *time-out*, which is the usual delay of the protocol's timers (statistics.ts).

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { asked } from './asked.ts';
 
-const witnesses = globSync('canaries/published/{paxos,raft,vr}/*.witness.yaml', { cwd: repositoryRoot }).sort();
+const witnesses = globSync('test/canaries/published/{paxos,raft,vr}/*.witness.yaml', { cwd: repositoryRoot }).sort();
 
 test.each(witnesses)('%s: every fault without which it passes is named and told', async (file) => {
   const { needs, text } = await asked(file);

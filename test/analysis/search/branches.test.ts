@@ -112,7 +112,7 @@ test.each([
   ['vr/forgotten-view-change', ['vr.bug=none'], 0],
   ['zab/ack-before-history', ['zab.bug=none', 'chaos.recovery=200ms', 'chaos.lasting=50ms..2s'], 200_000],
 ])('the branches of %s', async (name, overrides, recoveryUs) => {
-  const subject = await subjectOf(`canaries/published/${name}.yaml`, overrides);
+  const subject = await subjectOf(`test/canaries/published/${name}.yaml`, overrides);
   expect(await checkBranches(subject, { ...usualLimits, untilUs: 7_000_000, recoveryUs })).toBeGreaterThan(10);
 });
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { GuidedSearch } from '../../../src/analysis/search/search.ts';
 import { subjectOf } from './subject.ts';
 
-const subject = await subjectOf('canaries/split-brain/split-brain.yaml');
+const subject = await subjectOf('test/canaries/split-brain/split-brain.yaml');
 const stored = readFileSync('test/compatibility/stored/split-brain.corpus', 'utf8');
 const open = (options: object) => GuidedSearch.open(subject, { seed: 1, lane: 0, ...options });
 

@@ -1,4 +1,4 @@
-/** The search finds the bugs of canaries/small, and raises no alarm on their twins. Its budget is in runs. */
+/** The search finds the bugs of test/canaries/small, and raises no alarm on their twins. Its budget is in runs. */
 import { expect, test } from 'vitest';
 import { GuidedSearch } from '../../../src/analysis/search/search.ts';
 import type { Find } from '../../../src/analysis/search/types.ts';

@@ -57,7 +57,7 @@ test('a search with a budget in runs repeats exactly', async () => {
 test('a file with final checks and no `always` gets more of its runs to the end', async () => {
   const countWholeRuns = async (...more: string[]): Promise<number> => {
     const settings = ['outbox.bug=none', 'chaos.until=2s', 'limits.virtualTime=4s', 'finally.settle=1s', ...more];
-    const subject = await subjectOf('canaries/small/outbox/forgotten-gap.yaml', settings);
+    const subject = await subjectOf('test/canaries/small/outbox/forgotten-gap.yaml', settings);
     const search = await GuidedSearch.open(subject, { seed: 1, lane: 0 });
     while (search.tally().runs < 40) await search.advance(40 - search.tally().runs);
     return search.tally().wholeRuns;

@@ -79,9 +79,12 @@ test('a trainer reads the files and the environment of the user who runs it', as
 test('the key of the endpoint opens no route of a node, and no file', async () => {
   const [folder, key] = [temporaryFolder(), 'a-key-of-some-length'];
   writeFileSync(join(folder, 'key'), key, { mode: 0o600 });
-  const child = startOrrery(['serve', join(repositoryRoot, 'models/tiny'), '--port', '0', '--key-file', 'key'], {
-    folder,
-  });
+  const child = startOrrery(
+    ['serve', join(repositoryRoot, 'scenarios/models/tiny'), '--port', '0', '--key-file', 'key'],
+    {
+      folder,
+    },
+  );
   let said = '';
   for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (bytes: Buffer) => (said += String(bytes)));
   await expect.poll(() => said, patiently).toMatch(/127\.0\.0\.1:\d+/u);

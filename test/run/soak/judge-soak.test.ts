@@ -12,7 +12,7 @@ import { seriesOf } from '../../../src/run/soak/soak-series.ts';
 import { ChaosDraws } from '../../../src/scenario/chaos/draw.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 
-const file = fileURLToPath(new URL('../../../soaks/soak-gossip.yaml', import.meta.url));
+const file = fileURLToPath(new URL('../../../scenarios/soaks/soak-gossip.yaml', import.meta.url));
 const loaded = await loadScenario({ file, systems, overrides: ['nodes.gossiper=2'] });
 if (loaded.kind === 'refused') throw new Error('soak-gossip is invalid');
 const { scenario } = loaded;

@@ -12,7 +12,7 @@ import { adviceOnRoles } from '../../support/actors/system-cases.ts';
 
 const hourUs = 3_600_000_000;
 const shipped = await Promise.all(
-  globSync(fileURLToPath(new URL('../../../soaks/*.yaml', import.meta.url))).map(async (file) => {
+  globSync(fileURLToPath(new URL('../../../scenarios/soaks/*.yaml', import.meta.url))).map(async (file) => {
     const loaded = await loadScenario({ file, systems, overrides: [], world: 'tcp' });
     if (loaded.kind === 'refused') throw new Error(JSON.stringify(loaded.problems));
     return { file, ...loaded };
@@ -21,7 +21,7 @@ const shipped = await Promise.all(
 
 it('ships a network for every built-in role that its system does not except', () => {
   const soaked = new Set(shipped.flatMap(({ scenario }) => Object.keys(scenario.nodes)));
-  expect(adviceOnRoles(soaked, 'rolesWithoutSoak', 'a network in soaks/')).toEqual([]);
+  expect(adviceOnRoles(soaked, 'rolesWithoutSoak', 'a network in scenarios/soaks/')).toEqual([]);
 });
 
 it('draws faults that live nodes can read and suffer', async () => {

@@ -1,8 +1,8 @@
-/** Broken followers show that the checks of the supervisor can fail. canaries/stewards has bugs for the others. */
+/** Broken followers show that the checks of the supervisor can fail. test/canaries/stewards has bugs for the others. */
 import { expect, test } from 'vitest';
-import { plant } from '../../../canaries/stewards/plant.ts';
 import type { QueueStep } from '../../../src/actors/learning/queue/step.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
+import { plant } from '../../canaries/stewards/plant.ts';
 
 const scenario = {
   name: 'broken',

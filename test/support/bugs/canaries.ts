@@ -16,7 +16,7 @@ export interface Canary {
 
 const canary = (name: string, section: string, property: string, verdict: VerdictClass = 'fail'): Canary => ({
   name,
-  file: `canaries/${name}/${name}.yaml`,
+  file: `test/canaries/${name}/${name}.yaml`,
   healthy: `${section}.planted=false`,
   verdict,
   property,

@@ -43,9 +43,7 @@ export const knownFaults = {
   B14: 'no member withdraws its stake before its time',
 } as const;
 
-export const knownFaultsFile = fileURLToPath(
-  new URL('../../../canaries/known-faults/known-faults.yaml', import.meta.url),
-);
+export const knownFaultsFile = fileURLToPath(new URL('../../canaries/known-faults/known-faults.yaml', import.meta.url));
 
 const runner = new TrialRunner();
 

@@ -1,4 +1,4 @@
-/** The bugs of the benchmark: each BUG.yaml in a folder of canaries/published or canaries/small. */
+/** The bugs of the benchmark: each BUG.yaml in a folder of test/canaries/published or test/canaries/small. */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -22,7 +22,7 @@ export const publishedBugs = (): PublishedBug[] => bugsIn('published');
 export const smallBugs = (): PublishedBug[] => bugsIn('small');
 
 function bugsIn(collection: string): PublishedBug[] {
-  const folder = fileURLToPath(new URL(`../../../canaries/${collection}`, import.meta.url));
+  const folder = fileURLToPath(new URL(`../../canaries/${collection}`, import.meta.url));
   const paths = globSync('*/*.yaml', { cwd: folder }).filter((path) => !path.endsWith('.witness.yaml'));
   return paths.sort().map((path) => {
     const name = `${dirname(path)}/${basename(path, '.yaml')}`;

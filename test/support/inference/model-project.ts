@@ -14,7 +14,7 @@ expect: [{ sometimes: weights-fetched }, { eventually: every request for tokens 
 
 export function modelProject(): string {
   const folder = temporaryFolder();
-  cpSync(join(repositoryRoot, 'models/tiny'), join(folder, 'own-model'), { recursive: true });
+  cpSync(join(repositoryRoot, 'scenarios/models/tiny'), join(folder, 'own-model'), { recursive: true });
   writeFileSync(join(folder, 'shared.yaml'), scenario);
   return folder;
 }

@@ -26,13 +26,16 @@ export const largeMesh = 'scenarios/festival-without-internet.yaml';
 export const largeSwarm = 'scenarios/peers-come-and-go.yaml';
 
 /**
- * Paths of the files that match, from the root of the project, in the order of their names. Failures that
- * were kept have a test of their own (test/scenarios/found.test.ts).
+ * Failures that were kept, and soaks, have tests of their own (test/scenarios/found.test.ts and test/run/soak). The
+ * scenarios of real language models need a download.
  */
+const setApart = /^scenarios\/(?:found|soaks|models)\//u;
+
+/** Paths of the files that match, from the root of the project, in the order of their names. */
 export function scenarioFiles(...patterns: readonly string[]): readonly string[] {
   const isLarge = (file: string): boolean => [largeScenario, largeMarket, largeMesh, largeSwarm].includes(file);
   return globSync(patterns, { cwd: root })
-    .filter((file) => !file.startsWith('scenarios/found/') && !isLarge(file))
+    .filter((file) => !setApart.test(file) && !isLarge(file))
     .sort();
 }
 

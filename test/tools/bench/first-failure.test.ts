@@ -43,7 +43,7 @@ test('dense seeds get more strikes, and another revision hunts its own copy of a
   const [small] = smallBugs();
   const other = { revision: 'v1', root: 'elsewhere' };
   const hunt: Hunter = async (parameters, root) => {
-    if (root === other.root && parameters[0]!.startsWith(join(root, 'canaries'))) return found(18);
+    if (root === other.root && parameters[0]!.startsWith(join(root, 'test/canaries'))) return found(18);
     return found(parameters.includes('chaos.strikes=20..40') ? 4 : 6);
   };
   expect(await mediansOf(measureBugs('bugs', [small!], { ...plan, other }, hunt))).toMatchObject({

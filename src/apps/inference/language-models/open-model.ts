@@ -36,7 +36,7 @@ export interface LanguageModel {
   readonly weights: (precision: Precision) => Promise<PackedLayers>;
 }
 
-const tinyFolder = fileURLToPath(new URL('../../../../models/tiny', import.meta.url));
+const tinyFolder = fileURLToPath(new URL('../../../../scenarios/models/tiny', import.meta.url));
 
 /** Throws `LanguageModelRefused`, or `DownloadInterrupted` when `signal` aborts. So do `weights` and its result. */
 export async function openModel(name: string, options: OpenOptions): Promise<LanguageModel> {

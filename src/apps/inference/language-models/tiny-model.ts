@@ -13,10 +13,10 @@ import type { Precision } from '../../../ml/transformer/shape.ts';
 
 const addresses = (): ReadonlyMap<string, URL> =>
   new Map([
-    ['config.json', new URL('../../../../models/tiny/config.json', import.meta.url)],
-    ['tokenizer.json', new URL('../../../../models/tiny/tokenizer.json', import.meta.url)],
-    ['tokenizer_config.json', new URL('../../../../models/tiny/tokenizer_config.json', import.meta.url)],
-    ['model.safetensors', new URL('../../../../models/tiny/model.safetensors', import.meta.url)],
+    ['config.json', new URL('../../../../scenarios/models/tiny/config.json', import.meta.url)],
+    ['tokenizer.json', new URL('../../../../scenarios/models/tiny/tokenizer.json', import.meta.url)],
+    ['tokenizer_config.json', new URL('../../../../scenarios/models/tiny/tokenizer_config.json', import.meta.url)],
+    ['model.safetensors', new URL('../../../../scenarios/models/tiny/model.safetensors', import.meta.url)],
   ]);
 
 async function fetched(name: string): Promise<Response | undefined> {

@@ -34,7 +34,7 @@ import type { LoadedScenario, Surroundings } from '../../../terminal/surrounding
 import type { Terminal } from '../../../terminal/terminal.ts';
 import type { SoakFlags } from '../../soak-command.ts';
 
-const shippedSoaks = join(shippedFolder, '..', 'soaks');
+const shippedSoaks = join(shippedFolder, 'soaks');
 const defaultDurationUs = 7_200_000_000;
 const defaultFaultEveryUs = 90_000_000;
 

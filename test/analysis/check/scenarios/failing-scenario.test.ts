@@ -51,7 +51,7 @@ test('a walk that no run repeats gives the reason, and no scenario', async () =>
   expect(existsSync(file)).toBe(false);
 });
 
-test.each(['canaries/published/raft/stale-vote.yaml', 'examples/kv-store/kv.yaml'])(
+test.each(['test/canaries/published/raft/stale-vote.yaml', 'examples/kv-store/kv.yaml'])(
   'a run repeats every input of a long walk through %s',
   async (name) => {
     const file = join(repositoryRoot, name);

@@ -63,7 +63,7 @@ test('a node that forgets what it has saved is not said to answer early', async 
 });
 
 test('the acknowledgement that Zab sends before its history is saved', async () => {
-  const { text } = await asked('canaries/published/zab/ack-before-history.witness.yaml', [], {
+  const { text } = await asked('test/canaries/published/zab/ack-before-history.witness.yaml', [], {
     begin: () => AbortSignal.abort(),
   });
 

@@ -55,7 +55,7 @@ test('faults for which the time is over are called untested, and still told', as
 });
 
 test('a stall is told with the fault that it needs, and the message that this lost', async () => {
-  const { text } = await asked('canaries/missing-timeout/found.yaml');
+  const { text } = await asked('test/canaries/missing-timeout/found.yaml');
   expect(text).toMatch(/needs 1 of 1 fault.*! counter-00 .*lost OrderPlaced order=6 attempt=0 from customer/su);
 });
 
@@ -65,7 +65,7 @@ test('it tells each of thirty needed faults', async () => {
 });
 
 test('an adversary counts as a fault', async () => {
-  const { needs } = await asked('canaries/equivocation/found.yaml');
+  const { needs } = await asked('test/canaries/equivocation/found.yaml');
   expect(needs.faults).toMatchObject([{ id: 'wrap.proposer', need: 'needed' }]);
 });
 

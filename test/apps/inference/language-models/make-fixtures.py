@@ -14,7 +14,7 @@ from tokenizers import Tokenizer, decoders, models, pre_tokenizers, processors, 
 from transformers import AutoConfig, AutoModelForCausalLM, AutoTokenizer
 
 OUT = Path(__file__).parent / "fixtures"
-TINY = Path(__file__).parents[4] / "models" / "tiny"
+TINY = Path(__file__).parents[4] / "scenarios" / "models" / "tiny"
 PROSE = (TINY / "facts.txt").read_text().split("\n\n")[0]
 TEXTS = [
     "An orrery is", " two  spaces,\ttabs\r\nand lines \n\n", "It's 1610, isn't it ? 3.14159", "naïve Größe 太陽系 🪐👩‍🚀", "a<|endoftext|>b",

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { fixtures } from '../../../support/inference/reference-logits.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
-export const tinyFolder = join(import.meta.dirname, '../../../../models/tiny');
+export const tinyFolder = join(import.meta.dirname, '../../../../scenarios/models/tiny');
 
 /** Null removes a file, and an object replaces keys of a JSON file. */
 export type Changes = Readonly<Record<string, null | string | Uint8Array | Readonly<Record<string, unknown>>>>;

@@ -1,9 +1,9 @@
 /** The owners of simulated sites approve, decline, answer late and never answer. */
 import { expect, test } from 'vitest';
-import { plant } from '../../../../canaries/stewards/plant.ts';
 import { updateTurn } from '../../../../src/actors/learning/queue/turn.ts';
 import { runScenario, type ScenarioRun } from '../../../../src/testing/run-scenario.ts';
 import { searchScenario } from '../../../../src/testing/search-scenario.ts';
+import { plant } from '../../../canaries/stewards/plant.ts';
 import { patients, SiteProject, tableSites } from '../../../support/learning/site-project.ts';
 
 const invariant = 'no site trains without approval';

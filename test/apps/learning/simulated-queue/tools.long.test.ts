@@ -76,7 +76,7 @@ test('a hunt shares a start that reaches into the second training, and a study v
 });
 
 test('a failure of a steward is shrunk and explained', async () => {
-  const roles = { 'aggregator-follower': join(repositoryRoot, 'canaries/stewards/begun-again.ts') };
+  const roles = { 'aggregator-follower': join(repositoryRoot, 'test/canaries/stewards/begun-again.ts') };
   const faults = [{ id: 'kill', at: 'round 2', kill: { id: 'aggregator-00' }, restart: '1s' }];
   const project = projectWith({ roles, faults });
   await project.run('shrink two.yaml --out shrunk.yaml');
