@@ -10,7 +10,7 @@ import { changedText } from '../../src/explorer/changed-text.ts';
 import { answerAboutRuns, type NamedRuns } from '../../src/explorer/named-runs.ts';
 import { Query } from '../../src/explorer/query.ts';
 import { RequestRefused } from '../../src/explorer/request-refused.ts';
-import { extendBranch, type BranchWords } from '../../src/explorer/run-summary.ts';
+import { extendBranch, type BranchDescription } from '../../src/explorer/run-summary.ts';
 import type { ShownRun } from '../../src/explorer/shown-run.ts';
 import { RunInMemory } from '../../src/run/run-in-memory.ts';
 import type { KnownRun, SimulationProgress } from './messages.ts';
@@ -22,7 +22,7 @@ const traceBytesMax = 256 * 1_048_576;
 
 interface Kept {
   readonly run: ShownRun;
-  readonly branch: BranchWords;
+  readonly branch: BranchDescription;
 }
 
 export type Tell = (progress: SimulationProgress) => void;
@@ -30,7 +30,7 @@ export type Tell = (progress: SimulationProgress) => void;
 const tooLong =
   'The run has a longer trace than this page can hold. Tick "Keep it as a run folder" to run it on the server.';
 
-const noBranch: BranchWords = { of: null, edits: [] };
+const noBranch: BranchDescription = { of: null, edits: [] };
 
 export class SimulatedRuns implements NamedRuns {
   readonly #simulation = new Simulation();
@@ -142,7 +142,7 @@ export class SimulatedRuns implements NamedRuns {
     return this.#named(name).run;
   }
 
-  branchOf(name: string): BranchWords {
+  branchOf(name: string): BranchDescription {
     return this.#named(name).branch;
   }
 

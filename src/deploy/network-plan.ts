@@ -9,7 +9,7 @@ import type { RoleDuties } from '../authoring/actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { MachineNodes } from '../kernel/network/machines.ts';
 import { addressAt, addressOfPeer, type NodePlace } from '../live/node/node-address.ts';
-import type { WrittenNodeWords } from '../live/service/configuration/node-words.ts';
+import type { WrittenNodeSettings } from '../live/service/configuration/node-words.ts';
 import { summaryFile } from '../live/service/data/data-summary.ts';
 import type { SystemDeployment } from '../live/service/live-services.ts';
 import { nodeIdsOf, rosterText } from '../live/service/network/roster.ts';
@@ -139,7 +139,7 @@ export function nodesWithToken({ operated = [], nodes, signed }: Omit<NetworkPla
 }
 
 /** The configuration that all nodes share, except paths and ports. */
-export function commonWords(plan: NetworkPlan, placeOf: PlaceOf): WrittenNodeWords {
+export function commonWords(plan: NetworkPlan, placeOf: PlaceOf): WrittenNodeSettings {
   // A container may be unable to reach the roster's public addresses, so it is given the inner ones of all nodes.
   const dialled = plan.firstPublicPlace === undefined ? nodesWith('entrance', plan) : nodeIdsOf(plan.nodes);
   const bootstraps = dialled.filter((id) => plan.unlinked?.has(id) !== true);
@@ -162,13 +162,13 @@ export function rosterOf({ nodes, publicKeys, unlinked }: NetworkPlan, placeOf: 
 export function filesOfContainers(
   plan: NetworkPlan,
   hostOf: (node: NodeId) => string,
-  settings: WrittenNodeWords,
+  settings: WrittenNodeSettings,
 ): DeploymentFiles {
   const placeOf: PlaceOf = (node) => ({ host: hostOf(processOf(plan, node)[0]!), port: containerPortOf(plan, node) });
   const publicPlaces = publicPlacesOf(plan);
   const signedRoster = plan.signed?.rosterText(plan.publicKeys, (node) => publicPlaces.get(node)!, placeOf);
 
-  const words: WrittenNodeWords = {
+  const words: WrittenNodeSettings = {
     scenario: 'scenario.yaml',
     roster: 'roster.json',
     data: dataFolder,

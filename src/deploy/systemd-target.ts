@@ -12,7 +12,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import { posixShellWord } from '../kernel/text/plain-words.ts';
 import { addressAt, type NodePlace } from '../live/node/node-address.ts';
 import { nodeEnvironment } from '../live/service/configuration/node-environment.ts';
-import type { NodeWords } from '../live/service/configuration/node-words.ts';
+import type { NodeSettings } from '../live/service/configuration/node-words.ts';
 import { tokenFile } from '../live/service/network/key-files.ts';
 import { isWindows } from '../platform/user-shell.ts';
 import { yamlText } from '../scenario/text/yaml-text.ts';
@@ -100,7 +100,7 @@ export function systemdFiles(plan: SystemdPlan): DeploymentFiles {
 }
 
 /** `id` is the first node of a process. */
-function ownWords(plan: SystemdPlan, id: NodeId, place: NodePlace): NodeWords {
+function ownWords(plan: SystemdPlan, id: NodeId, place: NodePlace): NodeSettings {
   const isThisMachine = place.host.startsWith('127.');
   return {
     id,

@@ -7,14 +7,14 @@ import { maskForRun } from './program-masking.ts';
 import type { Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
 import { answerAboutRun } from './run-answers.ts';
-import { summaryOf, type BranchWords } from './run-summary.ts';
+import { summaryOf, type BranchDescription } from './run-summary.ts';
 import { eventUpTo, type ShownRun } from './shown-run.ts';
 
 /** A source of runs. */
 export interface NamedRuns {
   /** Throws `RequestRefused` or `FolderRefused` where no run has that name. */
   open(name: string): ShownRun | Promise<ShownRun>;
-  branchOf(name: string): BranchWords;
+  branchOf(name: string): BranchDescription;
 }
 
 /** The answer to `GET /runs/:run/…` (api.ts). */
@@ -37,7 +37,7 @@ export async function answerAboutRuns(
   }
 }
 
-function scenarioOf({ scenarioText: text, standing: { trace } }: ShownRun, { edits }: BranchWords): ScenarioText {
+function scenarioOf({ scenarioText: text, standing: { trace } }: ShownRun, { edits }: BranchDescription): ScenarioText {
   return { text, trace: trace === '-' ? null : trace, edits };
 }
 

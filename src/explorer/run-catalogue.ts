@@ -15,7 +15,7 @@ import type { RunEntry, RunList } from './api.ts';
 import { GrowingRuns, growingEntry } from './growing-runs.ts';
 import { openStoredRun, type OpenedRun, type RunDependencies } from './opened-run.ts';
 import { RequestRefused } from './request-refused.ts';
-import { entryOf, type BranchWords } from './run-summary.ts';
+import { entryOf, type BranchDescription } from './run-summary.ts';
 import { storedResultsIn } from './stored-results.ts';
 
 /** Maximum number of open runs. */
@@ -142,7 +142,7 @@ export class RunCatalogue {
   }
 
   /** The run from which a branch was made, unless it was removed, and the branch's changes. */
-  branchOf(name: string): BranchWords {
+  branchOf(name: string): BranchDescription {
     const folder = this.folderOf(name);
     const branch = readBranchFile(folder);
     if (branch === null) return { of: null, edits: [] };

@@ -24,7 +24,7 @@ import { eventUpTo, type RunStatus, type ShownRun } from './shown-run.ts';
 import { offeredViews } from './system-views.ts';
 
 /** The difference between a branch and its original. */
-export interface BranchWords {
+export interface BranchDescription {
   readonly of: string | null;
   /** The trace of the first run of a line of branches; absent for a run that is no branch. */
   readonly origin?: string;
@@ -34,9 +34,9 @@ export interface BranchWords {
 
 /** The words for a branch of `parent`, which may itself be a branch. */
 export function extendBranch(
-  parent: Omit<BranchWords, 'of'> & { readonly name: string; readonly trace: string },
+  parent: Omit<BranchDescription, 'of'> & { readonly name: string; readonly trace: string },
   edits: readonly string[],
-): BranchWords & { readonly of: string } {
+): BranchDescription & { readonly of: string } {
   return { of: parent.name, origin: parent.origin ?? parent.trace, edits: [...parent.edits, ...edits] };
 }
 
@@ -62,7 +62,7 @@ export function entryOf(run: string, standing: RunStatus, branchOf: string | nul
   return { ...entry, ...(finding !== '' && { finding }), ...(heading !== null && heading !== verdict && { heading }) };
 }
 
-export function summaryOf(run: string, opened: ShownRun, { of, origin, edits }: BranchWords): RunSummary {
+export function summaryOf(run: string, opened: ShownRun, { of, origin, edits }: BranchDescription): RunSummary {
   const {
     standing,
     events,

@@ -4,10 +4,10 @@ import type { Selection } from './faults.ts';
 /** A selector: `all`, the `rest` beside other sides, the `observer` of a trigger, or keys that say which nodes. */
 export type SelectorWords = 'all' | 'rest' | 'observer' | SelectorKeys;
 export type SelectorKeys = { readonly id?: string; readonly ids?: readonly string[]; readonly region?: string } & {
-  readonly [role: string]: OfRoleWords | readonly string[];
+  readonly [role: string]: RoleSelection | readonly string[];
 };
 /** How many nodes of a role, which, or in what state. */
-export type OfRoleWords = number | string;
+export type RoleSelection = number | string;
 
 /**
  * The node that made the observation of a trigger. Like a selection by state, it is known only during the run, so it

@@ -131,7 +131,7 @@ export const environmentWords = {
 };
 
 const EnvironmentStruct = Schema.Struct(environmentWords);
-export type EnvironmentWords = typeof EnvironmentStruct.Type;
+export type DecodedEnvironment = typeof EnvironmentStruct.Type;
 type LatencyForm = typeof LatencyWords.Type;
 
 const everyNetwork = {
@@ -171,7 +171,7 @@ const profiles: Readonly<Record<'wan' | 'lan' | 'bluetooth', NetworkEnvironment>
 type Report = (path: KeyPath, message: string) => void;
 
 /** The environment that the words mean; contradictions are reported under their keys. */
-export function resolveEnvironment(words: EnvironmentWords, report: Report): Environment {
+export function resolveEnvironment(words: DecodedEnvironment, report: Report): Environment {
   const network = words.network ?? {};
   const standard = profiles[network.profile ?? 'wan'];
   if (network.bandwidth === 0) report(['network', 'bandwidth'], 'a bandwidth must be greater than 0');
@@ -258,7 +258,7 @@ export function resolveLatency(words: LatencyForm, path: KeyPath, report: Report
 }
 
 /** The words of an environment, every key written out. */
-export function environmentWordsOf({ network, device, disk, clock, startStaggerUs }: Environment): EnvironmentWords {
+export function environmentWordsOf({ network, device, disk, clock, startStaggerUs }: Environment): DecodedEnvironment {
   return {
     network: {
       latency: latencyWordsOf(network.latency),

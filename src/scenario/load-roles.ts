@@ -11,7 +11,7 @@ import { isPublishedFile, isShipped } from './data/data-sources.ts';
 import type { LoadRequest } from './load.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import { fileOfRole, pathOfRole, programAt, isProgramPath } from './programs/program-roles.ts';
-import { problemsOfPrograms, replacedPrograms, type ProgramWords } from './programs/program-words.ts';
+import { problemsOfPrograms, replacedPrograms, type DecodedProgram } from './programs/program-words.ts';
 import { currentProgram } from './programs/stored-programs.ts';
 import { unknownKindsOf, type KindsKnown } from './properties/observation-kinds.ts';
 import { type Refused, refused } from './read-text.ts';
@@ -44,7 +44,7 @@ export async function loadRoles(
   const modules = new Map<string, OwnModule>();
   for (const [name, { node }] of listed.entries) {
     const place = placeOf(root, ['roles', name]);
-    const words = plainValue(node) as string | ProgramWords | null;
+    const words = plainValue(node) as string | DecodedProgram | null;
     const file = typeof words === 'string' ? words : words?.program;
     if (typeof file !== 'string') {
       return refused(place.at, place.path, 'expected the path of a role file, or { program: PATH }');

@@ -25,10 +25,10 @@ import { resolveEnvironment } from './environment.ts';
 import { checkStops } from './faults/stop-refusals.ts';
 import { resolveAttackMeasures, resolveWrap } from './faults/wrap.ts';
 import { resolvePlacing } from './machines/carry.ts';
-import { resolveDevices, type DevicesWords } from './machines/devices.ts';
+import { resolveDevices, type DecodedDevices } from './machines/devices.ts';
 import { resolveLines, usualLatencyUs } from './machines/lines.ts';
 import { castStandIns, withPlacedSections } from './machines/placed-sections.ts';
-import { checkRadioUse, resolveRadio, type RadioWords } from './machines/radio.ts';
+import { checkRadioUse, resolveRadio, type DecodedRadio } from './machines/radio.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
 import { checkPrograms } from './programs/program-refusals.ts';
 import { fileOfRole } from './programs/program-roles.ts';
@@ -56,8 +56,8 @@ import { decodeStrictly, keysOf } from './text/schema-problems.ts';
 import { expandShortForms } from './text/short-forms.ts';
 import { nodeAt, parseSource, placeOf, type SourceNode } from './text/source.ts';
 import { dataFolderKey, isVaryingSeed, listSeedKeys, youngerKey } from './top-level-keys.ts';
-import { checkWarm, warmStartOf, type WarmWords } from './warm.ts';
-import { scenarioSchema, type ScenarioWords } from './words.ts';
+import { checkWarm, warmStartOf, type DecodedWarm } from './warm.ts';
+import { scenarioSchema, type DecodedScenario } from './words.ts';
 
 export type Opened =
   | { readonly kind: 'opened'; readonly root: SourceNode }
@@ -124,18 +124,15 @@ export function openScenario(
     : { kind: 'opened', root: withBuiltInServerRoles(withProgramTexts(root), givenRoles) };
 }
 
-interface DecodedScenario extends Omit<Rewritten, 'root'>, Pick<DatedSource, 'stated'> {
+interface DecodedFile extends Omit<Rewritten, 'root'>, Pick<DatedSource, 'stated'> {
   readonly kind: 'decoded';
-  readonly words: ScenarioWords & Record<string, unknown>;
+  readonly words: DecodedScenario & Record<string, unknown>;
   readonly root: SourceNode;
   /** The tree before anything was rewritten or added. */
   readonly opened: SourceNode;
 }
 
-function decodeScenario(
-  opened: SourceNode,
-  registry: Registry,
-): DecodedScenario | Extract<Opened, { kind: 'refused' }> {
+function decodeScenario(opened: SourceNode, registry: Registry): DecodedFile | Extract<Opened, { kind: 'refused' }> {
   const schema = scenarioSchema(registry);
   const { root: undated, stated } = takeConsentDate(opened, registry);
   const rewritten = rewriteStored(undated, registry);
@@ -146,7 +143,7 @@ function decodeScenario(
   return {
     ...rewritten,
     kind: 'decoded',
-    words: decoded.value as DecodedScenario['words'],
+    words: decoded.value as DecodedFile['words'],
     root: decoded.root,
     opened,
     stated,
@@ -174,14 +171,14 @@ interface CastInUse extends Pick<ResolvedScenario, 'nodes' | 'sections'> {
 }
 
 class Resolver {
-  readonly #decoded: DecodedScenario;
+  readonly #decoded: DecodedFile;
   readonly #root: SourceNode;
   readonly #registry: Registry;
   readonly #options: ResolveOptions;
   readonly #problems: Problem[] = [];
   readonly #notes: string[];
 
-  constructor(decoded: DecodedScenario, registry: Registry, options: ResolveOptions) {
+  constructor(decoded: DecodedFile, registry: Registry, options: ResolveOptions) {
     this.#decoded = decoded;
     this.#root = decoded.root;
     this.#notes = [...decoded.notes];
@@ -195,7 +192,7 @@ class Resolver {
 
   readonly #isWritten = (path: KeyPath): boolean => nodeAt(this.#root, path) !== undefined;
 
-  resolve(words: ScenarioWords & Record<string, unknown>): Resolution {
+  resolve(words: DecodedScenario & Record<string, unknown>): Resolution {
     const seed = words.seed ?? this.#options.seed ?? 1;
     const salt = words.salt ?? 0;
     const cast = this.#cast(words);
@@ -299,7 +296,7 @@ class Resolver {
    * Only a run has stand-ins, and each has a machine to itself. Faults may select them in a deployment too, which
    * injects none, so that one file serves both.
    */
-  #cast(words: ScenarioWords & Record<string, unknown>): CastInUse {
+  #cast(words: DecodedScenario & Record<string, unknown>): CastInUse {
     const written = {
       ...this.#roleOfStranger(),
       ...this.#nodes(withImpliedNodes(words.nodes, this.#registry)),
@@ -333,13 +330,13 @@ class Resolver {
   }
 
   /** False for a live run, and for one that re-creates it. */
-  #isSimulated({ world, recording }: ScenarioWords): boolean {
+  #isSimulated({ world, recording }: DecodedScenario): boolean {
     const isLive = isLiveWorld(this.#options.world ?? world ?? 'sim');
     return !isLive && recording === undefined && this.#options.recreates !== true;
   }
 
   #placing(
-    words: ScenarioWords & Record<string, unknown>,
+    words: DecodedScenario & Record<string, unknown>,
     context: ResolveContext,
   ): Pick<ResolvedScenario, 'machines' | 'carry' | 'lines'> {
     const input = {
@@ -354,7 +351,7 @@ class Resolver {
 
   #radio(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario['weather'], 'radio'> {
     const key = youngerKey('radio', this.#registry);
-    const given = words[key] as RadioWords | undefined;
+    const given = words[key] as DecodedRadio | undefined;
     if (given === undefined) return {};
     return { radio: resolveRadio(given, (path, message) => this.#report([key, ...path], message)) };
   }
@@ -364,14 +361,18 @@ class Resolver {
     context: ResolveContext,
   ): Pick<ResolvedScenario['weather'], 'devices'> {
     const key = youngerKey('devices', this.#registry);
-    const devices = resolveDevices((words[key] as DevicesWords | undefined) ?? [], key, context);
+    const devices = resolveDevices((words[key] as DecodedDevices | undefined) ?? [], key, context);
     return devices.length === 0 ? {} : { devices };
   }
 
   /** The start that this seed shares with others. Live runs, and those that re-create one, are cold. */
-  #warm(words: ScenarioWords & Record<string, unknown>, seed: number, virtualTimeMaxUs: Micros): WarmStart | undefined {
+  #warm(
+    words: DecodedScenario & Record<string, unknown>,
+    seed: number,
+    virtualTimeMaxUs: Micros,
+  ): WarmStart | undefined {
     const key = youngerKey('warm', this.#registry);
-    const warm = words[key] as WarmWords | undefined;
+    const warm = words[key] as DecodedWarm | undefined;
     if (warm === undefined) return undefined;
     checkWarm(warm, virtualTimeMaxUs, (path, message) => this.#report([key, ...path], message));
     const { chaos } = words;
@@ -382,7 +383,7 @@ class Resolver {
 
   /** The faults of the file, and after them those that chaos draws from `fromUs` on. */
   #faults(
-    words: ScenarioWords,
+    words: DecodedScenario,
     fromUs: Micros,
     virtualTimeMaxUs: number,
     context: ResolveContext,
@@ -407,7 +408,7 @@ class Resolver {
   }
 
   /** The drawn faults that the world can inject. All are drawn first, so that the rest are those of the simulator. */
-  #possibleOf(drawn: ResolvedScenario['faults'], words: ScenarioWords): ResolvedScenario['faults'] {
+  #possibleOf(drawn: ResolvedScenario['faults'], words: DecodedScenario): ResolvedScenario['faults'] {
     const world = this.#options.world ?? words.world ?? 'sim';
     if (!isLiveWorld(world)) return drawn;
     const leftOut = drawn.filter(({ effect }) => faultKindOf(effect).liveRefusal?.(effect, world) !== undefined);
@@ -417,7 +418,7 @@ class Resolver {
   }
 
   /** The share of buggify points, where some are asked for. */
-  #buggify({ buggify, chaos, world }: ScenarioWords): Pick<ResolvedScenario, 'buggify'> {
+  #buggify({ buggify, chaos, world }: DecodedScenario): Pick<ResolvedScenario, 'buggify'> {
     const asked = chaos?.buggify;
     const where = this.#options.world ?? world ?? 'sim';
     if (buggify !== undefined && asked !== undefined) {
@@ -434,7 +435,7 @@ class Resolver {
     return share === 0 ? {} : { buggify: share };
   }
 
-  #recording({ recording, world }: ScenarioWords): Pick<ResolvedScenario, 'recording'> {
+  #recording({ recording, world }: DecodedScenario): Pick<ResolvedScenario, 'recording'> {
     if (recording === undefined) return {};
     const where = this.#options.world ?? world ?? 'sim';
     if (where !== 'sim') {
@@ -444,7 +445,7 @@ class Resolver {
   }
 
   /** Indices of each role's nodes, in role order. */
-  #nodes(words: ScenarioWords['nodes']): Record<string, readonly number[]> {
+  #nodes(words: DecodedScenario['nodes']): Record<string, readonly number[]> {
     const roles = Object.keys(words).sort();
     const nodes: Record<string, readonly number[]> = {};
     let sum = 0;
@@ -568,7 +569,7 @@ class Resolver {
   }
 
   /** Live nodes judge by their clocks, whatever day the scenario has. */
-  #consentDate({ world }: ScenarioWords): Pick<ResolvedScenario, 'consentDate'> {
+  #consentDate({ world }: DecodedScenario): Pick<ResolvedScenario, 'consentDate'> {
     const { isDeployed, isUnjudged, underWay, world: chosenWorld = world ?? 'sim' } = this.#options;
     const days = this.#decoded.stated.map(({ path, node }) => {
       const day = readDay(node);
@@ -597,7 +598,7 @@ function indicesOf(words: number | readonly number[]): readonly number[] {
   return [...words].sort((a, b) => a - b);
 }
 
-function resolveReseed(words: ScenarioWords['reseed']): ResolvedScenario['reseed'] {
+function resolveReseed(words: DecodedScenario['reseed']): ResolvedScenario['reseed'] {
   const list = words === undefined ? [] : [words].flat();
   return list.map(({ at, salt }) => ({ atUs: at, salt })).sort((a, b) => a.atUs - b.atUs);
 }

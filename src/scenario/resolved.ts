@@ -13,7 +13,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { CarryRule, MachineNodes } from '../kernel/network/machines.ts';
 import type { PropertyKind } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { LinearizableWords } from './properties/linearizable.ts';
+import type { DecodedLinearizable } from './properties/linearizable.ts';
 
 export type Comparison = '>=' | '>' | '<=' | '<' | '==' | '!=';
 
@@ -137,7 +137,7 @@ export interface ResolvedScenario {
   /** The working directory of the program's command, relative to the scenario file. */
   readonly programFolder?: string;
   /** The model that the calls of operations are judged by; left out where the file names none. */
-  readonly linearizable?: LinearizableWords;
+  readonly linearizable?: DecodedLinearizable;
   /** The files of properties, by their names under `roles`; left out where there are none. */
   readonly properties?: readonly string[];
   readonly expect: readonly Expectation[];

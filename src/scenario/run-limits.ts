@@ -5,7 +5,7 @@ import type { Micros } from '../kernel/time.ts';
 import type { ReportProblem } from './problems.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import type { ScenarioWords } from './words.ts';
+import type { DecodedScenario } from './words.ts';
 
 /** The end of a run when the file names none. */
 export const virtualTimeDefaultUs = 3_600_000_000;
@@ -14,7 +14,7 @@ export const eventsDefault = 100_000_000;
 export const stalledAfterDefaultUs = 300_000_000;
 
 /** The virtual time at which a run ends at the latest. */
-export function resolveVirtualTime(words: ScenarioWords, report: ReportProblem): Micros {
+export function resolveVirtualTime(words: DecodedScenario, report: ReportProblem): Micros {
   const us = words.limits?.virtualTime ?? virtualTimeDefaultUs;
   if (us === 0) report(['limits', 'virtualTime'], 'a run must last longer than 0us');
   if (us > limits.virtualTimeUsMax) {
@@ -35,7 +35,7 @@ export function fitVirtualTime(us: Micros, largestBlobBytes: number): Micros {
 
 /** The time without progress that makes a run `stalled`; null if time alone never does. */
 export function resolveStalledAfter(
-  words: ScenarioWords,
+  words: DecodedScenario,
   isOffByDefault: boolean,
   report: ReportProblem,
 ): Micros | null {
@@ -48,7 +48,7 @@ export function resolveStalledAfter(
 
 /** The part of a resolved scenario that `stalledAfter: certain` adds. */
 export function resolveCertainStall(
-  words: ScenarioWords,
+  words: DecodedScenario,
   { vocabulary, report }: ResolveContext,
 ): Pick<ResolvedScenario, 'stallsWhenCertain'> {
   if (words.limits?.stalledAfter !== 'certain') return {};
@@ -63,7 +63,7 @@ export function resolveCertainStall(
 
 /** The part of a resolved scenario that `taskTimeout` adds. */
 export function resolveTaskTimeout(
-  words: ScenarioWords,
+  words: DecodedScenario,
   report: ReportProblem,
 ): Pick<ResolvedScenario, 'taskTimeoutUs'> {
   const us = words.limits?.taskTimeout;

@@ -34,11 +34,11 @@ export const warmWords = Schema.Struct({
   }),
 }).annotate({ description: 'Seeds share the start of their runs, which a hunt simulates once.', shortForm: {} });
 
-export type WarmWords = typeof warmWords.Type;
+export type DecodedWarm = typeof warmWords.Type;
 
 /** Reports what is wrong with the words for any seed, by paths below the key. */
 export function checkWarm(
-  { until, starts, cold, seed }: WarmWords,
+  { until, starts, cold, seed }: DecodedWarm,
   virtualTimeMaxUs: Micros,
   report: ReportProblem,
 ): void {
@@ -58,7 +58,7 @@ export function checkWarm(
  * The start of a seed; undefined for a cold one. Seeds take the starts 1, 2, … in turn, so that a short hunt meets all
  * of them.
  */
-export function warmStartOf(words: WarmWords, seed: number): WarmStart | undefined {
+export function warmStartOf(words: DecodedWarm, seed: number): WarmStart | undefined {
   const { until: untilUs, starts = startsDefault, cold = coldDefault } = words;
   if (words.seed !== undefined) return { untilUs, seed: words.seed };
   if (drawUniform(childKey(seedKey(seed, 0), 'cold'), purposes.selection) < cold) return undefined;

@@ -12,17 +12,17 @@ import { DurationUs, DurationUsOrOff, Share, described } from '../authoring/prot
 import { assert } from '../kernel/assert.ts';
 import { limits } from '../kernel/limits.ts';
 import { callKeys } from './calls/call-words.ts';
-import { chaosWords, type ChaosWords } from './chaos/words.ts';
+import { chaosWords, type DecodedChaos } from './chaos/words.ts';
 import { environmentWords } from './environment.ts';
-import { faultWords, reseedWords, selectorSchemas, type FaultWords } from './faults/fault-words.ts';
-import { wrapWords, type WrapWords } from './faults/wrap.ts';
+import { faultWords, reseedWords, selectorSchemas, type DecodedFault } from './faults/fault-words.ts';
+import { wrapWords, type DecodedWrap } from './faults/wrap.ts';
 import { carryWords } from './machines/carry.ts';
 import { devicesWords } from './machines/devices.ts';
 import { machinesWords } from './machines/machines.ts';
 import { radioWords } from './machines/radio.ts';
 import { ScenarioName } from './name.ts';
 import { programWords } from './programs/program-words.ts';
-import { expectationWords, type ExpectationWords } from './properties/expectations.ts';
+import { expectationWords, type DecodedExpectation } from './properties/expectations.ts';
 import { linearizableWords } from './properties/linearizable.ts';
 import type { Registry } from './registry.ts';
 import { worldNames } from './resolved.ts';
@@ -131,12 +131,12 @@ type BuiltInFields = ReturnType<typeof builtInWords>;
 type BuiltIn = Schema.Struct<Omit<BuiltInFields, 'nodes' | 'expect' | 'wrap' | 'chaos' | 'faults'>>['Type'];
 
 /** A decoded file. Sections are beside the built-in keys. */
-export type ScenarioWords = BuiltIn & {
+export type DecodedScenario = BuiltIn & {
   readonly nodes: Readonly<Record<string, number | readonly number[]>>;
-  readonly wrap?: WrapWords;
-  readonly faults?: readonly FaultWords[];
-  readonly chaos?: ChaosWords;
-  readonly expect?: readonly ExpectationWords[];
+  readonly wrap?: DecodedWrap;
+  readonly faults?: readonly DecodedFault[];
+  readonly chaos?: DecodedChaos;
+  readonly expect?: readonly DecodedExpectation[];
 };
 
 const programFolderWord = optional(

@@ -47,19 +47,19 @@ const nodesOf = ({ nodes }: ResolvedScenario): NodeId[] =>
 /** The text of a resolved scenario. The registry is the one that it was resolved with. */
 export function toYaml(scenario: ResolvedScenario, registry: Registry): string {
   // A stored file without a mark counts as one of the first edition.
-  const words: PlainWords = { [editionKeys(registry)[0]]: lastEdition, ...scenarioWordsOf(scenario, registry) };
+  const words: PlainMap = { [editionKeys(registry)[0]]: lastEdition, ...scenarioWordsOf(scenario, registry) };
   const nodes = nodesOf(scenario);
   if (nodes.length <= listedNodesMax) return heading + yamlText(words);
-  const faults = (words['faults'] as readonly PlainWords[]).map((fault) => ({ ...fault, ...shortFault(fault, nodes) }));
+  const faults = (words['faults'] as readonly PlainMap[]).map((fault) => ({ ...fault, ...shortFault(fault, nodes) }));
   return heading + yamlText({ ...words, faults });
 }
 
 /** What a file says, as plain values. */
-export type PlainWords = { readonly [key: string]: PlainValue };
-export type PlainValue = null | boolean | number | string | readonly PlainValue[] | PlainWords;
+export type PlainMap = { readonly [key: string]: PlainValue };
+export type PlainValue = null | boolean | number | string | readonly PlainValue[] | PlainMap;
 
 /** The words of a resolved scenario, every default among them. */
-export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry): PlainWords {
+export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry): PlainMap {
   const {
     warm,
     weather: { devices },
@@ -105,14 +105,14 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
   };
   const encoded = Parser.encodeUnknownResult(scenarioSchema(registry), { onExcessProperty: 'error' })(words);
   assert(Result.isSuccess(encoded), 'a resolved scenario has no words');
-  return withConsentDate(encoded.success as PlainWords, scenario, registry);
+  return withConsentDate(encoded.success as PlainMap, scenario, registry);
 }
 
-function withConsentDate(words: PlainWords, scenario: ResolvedScenario, registry: Registry): PlainWords {
+function withConsentDate(words: PlainMap, scenario: ResolvedScenario, registry: Registry): PlainMap {
   const [date, key] = [scenario.consentDate, findDatedSection(scenario, registry)];
   if (date === undefined || key === undefined) return words;
-  const section = words[key] as PlainWords;
-  return { ...words, [key]: { ...section, consent: { ...(section['consent'] as PlainWords | undefined), date } } };
+  const section = words[key] as PlainMap;
+  return { ...words, [key]: { ...section, consent: { ...(section['consent'] as PlainMap | undefined), date } } };
 }
 
 function nodeWordsOf(indices: readonly number[]): number | readonly number[] {

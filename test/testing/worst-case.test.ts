@@ -140,7 +140,7 @@ test('a costly rule gets fewer trials, and the summary says so', () => {
   let seconds = 0;
   const readSeconds = () => (seconds += 0.01);
   const bindToDrawn = bindRule({ name: 'median', byzantine: 2 });
-  const result = searchRule({ ...counts, bindToDrawn, readSeconds, roundsInRow: 1, real: [] });
+  const { result } = searchRule({ ...counts, bindToDrawn, readSeconds, roundsInRow: 1, real: [] });
   expect(result.trials).toBeLessThan(result.trialsWanted / 10);
   expect(summarizeSearch(result, { ...counts, title: 'median' }).summary.at(-1)).toMatch(/^The rule is costly/u);
 });

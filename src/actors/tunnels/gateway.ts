@@ -7,7 +7,7 @@ import { role } from '../../authoring/actors/handlers/role.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
-import { dropped, emptyQueue, front, pushed, type ByteQueue } from '../../protocols/tunnels/htx/byte-queue.ts';
+import { append, emptyQueue, peek, skip, type ByteQueue } from '../../protocols/tunnels/htx/byte-queue.ts';
 import { bytesOf, chunksOf } from '../../protocols/tunnels/tunnel/messages.ts';
 import type { TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import { pacesOf, type Pace } from '../../protocols/tunnels/tunnel/paces.ts';
@@ -69,7 +69,7 @@ function enqueue(node: Forwarder, to: End, bytes: Uint8Array, pace: Pace): void 
   }
 
   if (waiting.length === 0) planEmission(node, to, pace);
-  setWaiting(node, to, pushed(waiting, bytes));
+  setWaiting(node, to, append(waiting, bytes));
 }
 
 export const gateway: RoleDefinition = role('gateway', {
@@ -85,10 +85,10 @@ export const gateway: RoleDefinition = role('gateway', {
       if (to?.waiting === undefined) return;
 
       const pace = paceToward(node, to)!;
-      const bytes = front(to.waiting, Math.ceil((pace.bytesPerSecond * pace.waitUs) / microsPerSecond));
+      const bytes = peek(to.waiting, Math.ceil((pace.bytesPerSecond * pace.waitUs) / microsPerSecond));
       for (const chunks of chunksOf(bytes)) node.send(peer, 'Bytes', { link, chunks });
       if (bytes.length < to.waiting.length) planEmission(node, to, pace);
-      setWaiting(node, to, dropped(to.waiting, bytes.length));
+      setWaiting(node, to, skip(to.waiting, bytes.length));
     },
   },
   on: {

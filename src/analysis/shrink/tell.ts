@@ -29,7 +29,7 @@ import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
 import { yamlText } from '../../scenario/text/yaml-text.ts';
 import { youngerKey } from '../../scenario/top-level-keys.ts';
 import { idleKeysOf } from '../../scenario/warnings.ts';
-import { scenarioWordsOf, toYaml, type PlainValue, type PlainWords } from '../../scenario/write.ts';
+import { scenarioWordsOf, toYaml, type PlainValue, type PlainMap } from '../../scenario/write.ts';
 import { nodesOf } from '../time-travel/branch.ts';
 
 /** Maximum width of a comment line, and of a section that is written on one line. */
@@ -127,7 +127,7 @@ function wrapped(paragraph: string): string[] {
 }
 
 /** The keys and values that a file needs to describe this scenario. */
-export function withoutDefaults(scenario: ResolvedScenario, registry: Registry): PlainWords {
+export function withoutDefaults(scenario: ResolvedScenario, registry: Registry): PlainMap {
   const words = scenarioWordsOf(scenario, registry);
   const standard = scenarioWordsOf(withDefaults(scenario, registry, {}), registry);
   const nodes = nodesOf(scenario);
@@ -151,7 +151,7 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
     ...shortEnding(scenario, words, youngerKey('finally', registry)),
     expect,
     limits,
-  } as PlainWords;
+  } as PlainMap;
   const projectWords = projectWordsOf(words, standard, registry);
   const shortWords = Object.fromEntries(
     Object.entries(inOrder).flatMap(([key, value]): [string, PlainValue][] => {
@@ -160,9 +160,9 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
         key === 'network'
           ? shorterNetwork(value, scenario, registry)
           : key === 'faults'
-            ? (value as readonly PlainWords[]).map((fault) => shortFault(fault, nodes))
+            ? (value as readonly PlainMap[]).map((fault) => shortFault(fault, nodes))
             : key === 'wrap'
-              ? shorterWrap(value as PlainWords, standard[key] as PlainWords)
+              ? shorterWrap(value as PlainMap, standard[key] as PlainMap)
               : hasDefault(key, scenario)
                 ? difference(value, fixedDefaultsOf(key, standard[key], scenario, registry))
                 : value;
@@ -171,7 +171,7 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
   );
   if (!needsKeepTimeouts(shortWords, scenario, registry)) return shortWords;
 
-  const whole: PlainWords = { ...shortWords, network: { ...(shortWords['network'] as PlainWords), keepTimeouts: [] } };
+  const whole: PlainMap = { ...shortWords, network: { ...(shortWords['network'] as PlainMap), keepTimeouts: [] } };
   return Object.fromEntries(Object.keys(inOrder).flatMap((key) => (key in whole ? [[key, whole[key]!]] : [])));
 }
 
@@ -179,7 +179,7 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
  * Whether these words state a time-out although the scenario keeps none. Without `network.keepTimeouts: []`, that
  * time-out would no longer grow on slow lines, and the file would give another run.
  */
-function needsKeepTimeouts(words: PlainWords, { lines, sections }: ResolvedScenario, registry: Registry): boolean {
+function needsKeepTimeouts(words: PlainMap, { lines, sections }: ResolvedScenario, registry: Registry): boolean {
   if (lines === undefined || lines.keepTimeouts.length > 0) return false;
   const valueAt = (path: string): PlainValue | undefined =>
     path.split('.').reduce<PlainValue | undefined>((value, key) => (isWords(value) ? value[key] : undefined), words);
@@ -210,36 +210,32 @@ function fixedDefaultsOf(
 }
 
 /** The words that a scenario with a project keeps: the project's folder, and the keys that have other defaults there. */
-function projectWordsOf(words: PlainWords, standard: PlainWords, { systems, own }: Registry): PlainWords {
+function projectWordsOf(words: PlainMap, standard: PlainMap, { systems, own }: Registry): PlainMap {
   const system = systems.find(({ projectKind }) => projectKind && Object.hasOwn(words, projectKind.section));
   if (system?.projectDefaults === undefined || own.size > 0) return {};
 
   const { section } = system.projectKind!;
-  const { project } = words[section] as PlainWords;
+  const { project } = words[section] as PlainMap;
   const kept = Object.keys(system.projectDefaults.words).map((key) => [key, words[key]]);
-  const changed = difference(words[section]!, standard[section]) as PlainWords | undefined;
+  const changed = difference(words[section]!, standard[section]) as PlainMap | undefined;
   return { ...Object.fromEntries(kept), [section]: { project, ...changed } };
 }
 
 /** The short lines of `operate`, under its key. */
-function shortCalls(scenario: ResolvedScenario, words: PlainWords, key: string): PlainWords {
+function shortCalls(scenario: ResolvedScenario, words: PlainMap, key: string): PlainMap {
   const lines = words[key];
   return Array.isArray(lines) ? { [key]: shortLines(lines, scenario.calls?.written ?? [], scenario) } : {};
 }
 
 /** `finally` under its key, if it has lines of `verify` to shorten. */
-function shortEnding(scenario: ResolvedScenario, words: PlainWords, key: string): PlainWords {
+function shortEnding(scenario: ResolvedScenario, words: PlainMap, key: string): PlainMap {
   const ending = words[key];
   if (!isWords(ending) || !Array.isArray(ending['verify'])) return {};
   return { [key]: { ...ending, verify: shortLines(ending['verify'], scenario.calls?.ending?.verify ?? [], scenario) } };
 }
 
 /** The lines of some calls, without empty inputs and default time-outs. */
-function shortLines(
-  lines: readonly PlainWords[],
-  calls: readonly WrittenCall[],
-  scenario: ResolvedScenario,
-): PlainWords[] {
+function shortLines(lines: readonly PlainMap[], calls: readonly WrittenCall[], scenario: ResolvedScenario): PlainMap[] {
   return lines.map(({ id, at, node, name, input = {}, timeout, ...rest }, place) => ({
     ...shortFault(
       { ...(id !== undefined && { id }), ...(at !== undefined && { at }), node: node!, name: name! },
@@ -299,7 +295,7 @@ function withDefaults(scenario: ResolvedScenario, registry: Registry, network: P
 }
 
 const same = (a: PlainValue | undefined, b: PlainValue | undefined): boolean => JSON.stringify(a) === JSON.stringify(b);
-const isWords = (value: PlainValue | undefined): value is PlainWords =>
+const isWords = (value: PlainValue | undefined): value is PlainMap =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 const isNothing = (value: PlainValue): boolean =>
   typeof value === 'object' && value !== null && Object.keys(value).length === 0;
@@ -314,16 +310,16 @@ function difference(value: PlainValue, standard: PlainValue | undefined): PlainV
 }
 
 /** `wrap` entries without the adversary's default options; the nodes and the behaviour are always kept. */
-function shorterWrap(words: PlainWords, standard: PlainWords): PlainWords {
-  const shorter = (entry: PlainWords, other: PlainWords): PlainWords =>
+function shorterWrap(words: PlainMap, standard: PlainMap): PlainMap {
+  const shorter = (entry: PlainMap, other: PlainMap): PlainMap =>
     Object.fromEntries(
       Object.entries(entry).filter(
         ([key, word]) => ['as', 'ids', 'count', 'from', 'holdsData'].includes(key) || !same(word, other[key]),
       ),
     );
   const roles = Object.entries(words).map(([role, entries]): [string, PlainValue] => {
-    const others = [standard[role]!].flat() as readonly PlainWords[];
-    const short = ([entries].flat() as readonly PlainWords[]).map((entry, place) => shorter(entry, others[place]!));
+    const others = [standard[role]!].flat() as readonly PlainMap[];
+    const short = ([entries].flat() as readonly PlainMap[]).map((entry, place) => shorter(entry, others[place]!));
     return [role, short.length === 1 ? short[0]! : short];
   });
   return Object.fromEntries(roles);
@@ -333,10 +329,10 @@ function shorterWrap(words: PlainWords, standard: PlainWords): PlainWords {
 function shorterNetwork(value: PlainValue, scenario: ResolvedScenario, registry: Registry): PlainValue | undefined {
   const forms = profiles.map((profile) => {
     const { network } = scenarioWordsOf(withDefaults(scenario, registry, profile), registry);
-    const overrides = difference(value, network) as PlainWords;
+    const overrides = difference(value, network) as PlainMap;
     return { words: { ...profile, ...overrides }, count: Object.keys(overrides).length };
   });
-  const few: PlainWords = forms.reduce((best, form) => (form.count < best.count ? form : best)).words;
+  const few: PlainMap = forms.reduce((best, form) => (form.count < best.count ? form : best)).words;
   const { latency } = few as { readonly latency?: { readonly constant?: PlainValue } };
   return latency?.constant === undefined ? few : { ...few, latency: latency.constant };
 }

@@ -5,7 +5,7 @@ import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import { roundFieldOf } from './measures/curves.ts';
 import { chooseMeasure, type ChosenMeasure } from './measures/define.ts';
 import { findStudyMeasure } from './measures/registry.ts';
-import type { ChartWords } from './words.ts';
+import type { DecodedChart } from './words.ts';
 
 export interface TracedMeasure extends ChosenMeasure {
   /** Whether the study asks about it, or it is the quality of the scenario's result. Its curve is then drawn unasked. */
@@ -14,7 +14,7 @@ export interface TracedMeasure extends ChosenMeasure {
 
 interface CurvesRequest {
   readonly measures: readonly ChosenMeasure[];
-  readonly charts: readonly ChartWords[];
+  readonly charts: readonly DecodedChart[];
   /** The roles of all cells. */
   readonly roles: ReadonlySet<string>;
   readonly isDirect: boolean;

@@ -10,18 +10,18 @@ import { crossFitted, estimateOfBest, estimateOfRatio } from './paired.ts';
 import type { StudyPlan } from './plan.ts';
 import { deviationOf, estimateOf } from './statistics.ts';
 import type { CellEstimate } from './summary.ts';
-import type { ContrastWords } from './words.ts';
+import type { DecodedContrast } from './words.ts';
 
 /** One value for each seed; null where a run failed or has none. */
 type Series = readonly (number | null)[];
 
-export const isRatio = ({ over, relative }: ContrastWords): boolean => over !== undefined || relative === true;
+export const isRatio = ({ over, relative }: DecodedContrast): boolean => over !== undefined || relative === true;
 
 /** The measures under a contrast's `of`. Of several, the contrast takes the greatest. */
-export const candidatesOf = ({ of }: ContrastWords): readonly string[] => (typeof of === 'string' ? [of] : of);
+export const candidatesOf = ({ of }: DecodedContrast): readonly string[] => (typeof of === 'string' ? [of] : of);
 
 /** A contrast as a column of the tables. */
-export function makeContrastColumn(contrast: ContrastWords, measures: readonly ChosenMeasure[]): ChosenMeasure {
+export function makeContrastColumn(contrast: DecodedContrast, measures: readonly ChosenMeasure[]): ChosenMeasure {
   const unit = isRatio(contrast) ? '' : measures.find(({ column }) => column === candidatesOf(contrast)[0])!.unit;
   return { column: contrast.as, measure: contrast.as, unit, isShare: false, parameters: {} };
 }
@@ -33,7 +33,7 @@ export const columnsOf = ({ measures, contrasts = [] }: StudyPlan): ChosenMeasur
 ];
 
 /** What a contrast is, as a sentence. */
-export function contrastText(contrast: ContrastWords): string {
+export function contrastText(contrast: DecodedContrast): string {
   const { as, minus, over, baseline, relative } = contrast;
   const candidates = candidatesOf(contrast);
   const minuend = candidates.length > 1 ? `the greatest of ${candidates.join(', ')}` : candidates[0]!;
@@ -64,12 +64,12 @@ export class Figures {
     return this.#entries.get(cell)!.map((entry) => (isFailure(entry) ? null : (entry.measures[name] ?? null)));
   }
 
-  #baselineOf(cell: Cell, { baseline }: ContrastWords): Cell {
+  #baselineOf(cell: Cell, { baseline }: DecodedContrast): Cell {
     return this.#cells.get(cellText({ labels: { ...cell.labels, ...baseline } }))!;
   }
 
   /** The series of the candidates that the cell has, and then that of the divisor, if there is one. */
-  #seriesOf(cell: Cell, contrast: ContrastWords): Series[] {
+  #seriesOf(cell: Cell, contrast: DecodedContrast): Series[] {
     const { minus, over, baseline, relative } = contrast;
     const base = this.#baselineOf(cell, contrast);
     const figureOf =
@@ -88,7 +88,7 @@ export class Figures {
     return present.length > 0 ? present : all;
   }
 
-  estimate(cell: Cell, contrast: ContrastWords, measure: ChosenMeasure): CellEstimate {
+  estimate(cell: Cell, contrast: DecodedContrast, measure: ChosenMeasure): CellEstimate {
     const base = this.#baselineOf(cell, contrast);
     // At the baseline, a ratio of two differences is 0 / 0.
     if (contrast.over !== undefined && contrast.baseline !== undefined && base === cell) {
@@ -107,7 +107,7 @@ export class Figures {
   }
 
   /** The measures that a contrast compares, each with the runs of the cell and of its baseline. */
-  listSources(cell: Cell, contrast: ContrastWords): { measure: ChosenMeasure; runs: readonly LedgerEntry[] }[] {
+  listSources(cell: Cell, contrast: DecodedContrast): { measure: ChosenMeasure; runs: readonly LedgerEntry[] }[] {
     const columns = new Set([...candidatesOf(contrast), contrast.minus, contrast.over]);
     const runs = [cell, this.#baselineOf(cell, contrast)].flatMap((one) => this.#entries.get(one)!);
     return this.#plan.measures.filter(({ column }) => columns.has(column)).map((measure) => ({ measure, runs }));

@@ -34,7 +34,7 @@ import { findStudyMeasure, passedMeasure, studyMeasures } from './measures/regis
 import { findTrainingSeeds, listImpliedPaths, type TrainingSeed } from './seeding.ts';
 import { changesOf, inSection, plainChange, sectionWord } from './settings.ts';
 import { columnOf, type StudyFile } from './study-file.ts';
-import type { ChartWords, ContrastWords, MeasureChoiceWords, PublishedWords } from './words.ts';
+import type { DecodedChart, DecodedContrast, DecodedMeasureChoice, PublishedFigures } from './words.ts';
 
 /** One run that a study asks for. */
 export interface PlannedRun {
@@ -65,12 +65,12 @@ export interface StudyPlan {
   readonly measures: readonly ChosenMeasure[];
   /** The measures whose curves are kept, which need not be in the table. */
   readonly curves: readonly TracedMeasure[];
-  readonly charts: readonly ChartWords[];
-  readonly contrasts?: readonly ContrastWords[];
+  readonly charts: readonly DecodedChart[];
+  readonly contrasts?: readonly DecodedContrast[];
   /** The columns whose variance is divided among the axes. */
   readonly sensitivity?: readonly string[];
   /** Only the full grid has them. */
-  readonly published?: PublishedWords;
+  readonly published?: PublishedFigures;
   /** By cell, and by seed within a cell. */
   readonly runs: readonly PlannedRun[];
   /** Role files of the scenario, by absolute path. */
@@ -313,12 +313,12 @@ const messagesMax = 50;
 
 /** The measures in the order of the file, and `passed` where it is not among them; what is wrong is reported. */
 export function chooseMeasures(
-  words: readonly MeasureChoiceWords[],
+  words: readonly DecodedMeasureChoice[],
   registry: Registry,
   report: ReportProblem,
 ): ChosenMeasure[] {
   const chosen: ChosenMeasure[] = [];
-  const choose = (choice: MeasureChoiceWords, path: KeyPath): void => {
+  const choose = (choice: DecodedMeasureChoice, path: KeyPath): void => {
     const column = columnOf(choice);
     if (chosen.some((other) => other.column === column)) {
       report(path, `two measures are called "${column}" in the table: give one another name with "as"`);
@@ -333,14 +333,14 @@ export function chooseMeasures(
 
 /** Reports the measures of time, traffic and devices, which a direct run does not have, and counts that need those. */
 async function refuseSimulatedMeasures(
-  words: readonly MeasureChoiceWords[],
+  words: readonly DecodedMeasureChoice[],
   registry: Registry,
   report: ReportProblem,
 ): Promise<void> {
   const { loadDirectRounds } = await import('../../scenario/direct.ts');
   const { countableKinds } = await loadDirectRounds();
   const known = studyMeasures(registry);
-  const findImpossibility = (choice: MeasureChoiceWords): string | undefined => {
+  const findImpossibility = (choice: DecodedMeasureChoice): string | undefined => {
     const measure = known.get(typeof choice === 'string' ? choice : choice.measure);
     if (measure === undefined) return undefined;
     if (measure.worksDirectly !== true) return `measure "${measure.name}"`;
@@ -360,7 +360,7 @@ async function refuseSimulatedMeasures(
 }
 
 function measureOf(
-  choice: MeasureChoiceWords,
+  choice: DecodedMeasureChoice,
   column: string,
   registry: Registry,
   path: KeyPath,

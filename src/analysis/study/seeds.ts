@@ -1,9 +1,9 @@
 /** The seeds of a study: `5`, `1..5` or `[1, 4, 9]`. */
 import { limits } from '../../kernel/limits.ts';
-import type { SeedsWords } from './words.ts';
+import type { DecodedSeeds } from './words.ts';
 
 /** The seeds in their order, or what is wrong with them, as a sentence. */
-export function seedsOf(words: SeedsWords): readonly number[] | string {
+export function seedsOf(words: DecodedSeeds): readonly number[] | string {
   if (typeof words === 'number') return [words];
   if (typeof words !== 'string') return listed(words);
   const [first, last] = words.split('..').map(Number) as [number, number];

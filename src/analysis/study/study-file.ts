@@ -19,11 +19,11 @@ import { changesOf } from './settings.ts';
 import {
   curveAxes,
   studySchema,
-  type AxisWords,
-  type ChartWords,
-  type MeasureChoiceWords,
-  type SeedsWords,
-  type StudyWords,
+  type DecodedAxis,
+  type DecodedChart,
+  type DecodedMeasureChoice,
+  type DecodedSeeds,
+  type DecodedStudy,
 } from './words.ts';
 
 export interface StudyRequest {
@@ -32,14 +32,14 @@ export interface StudyRequest {
   /** The values of the `--set` flags: paths in the study file. */
   readonly overrides: readonly string[];
   /** Overrides the seeds of the file, and of its small grid. */
-  readonly seeds?: SeedsWords;
+  readonly seeds?: DecodedSeeds;
   /** `small` takes the values and seeds of the key `small`. */
   readonly grid: 'full' | 'small';
 }
 
 /** A study file that is well-formed; what it asks of its scenario is not known yet. */
 export interface StudyFile {
-  readonly words: StudyWords;
+  readonly words: DecodedStudy;
   readonly root: SourceNode;
   readonly axes: readonly Axis[];
   readonly seeds: readonly number[];
@@ -61,7 +61,7 @@ export async function readStudy(request: StudyRequest): Promise<StudyRead> {
     return other === undefined ? decoded : { kind: 'refused', problems: [other] };
   }
   const { root } = decoded;
-  const words = decoded.value as StudyWords;
+  const words = decoded.value as DecodedStudy;
   const problems: Problem[] = [];
   const report: ReportProblem = (path, message, nearest) =>
     void problems.push({ message, ...placeOf(root, path), ...(nearest === undefined ? {} : { nearest }) });
@@ -75,7 +75,11 @@ export async function readStudy(request: StudyRequest): Promise<StudyRead> {
   return { kind: 'read', study: { words, root, axes, seeds } };
 }
 
-function seedsAsked(words: StudyWords, { seeds: asked, grid }: StudyRequest, report: ReportProblem): readonly number[] {
+function seedsAsked(
+  words: DecodedStudy,
+  { seeds: asked, grid }: StudyRequest,
+  report: ReportProblem,
+): readonly number[] {
   const small = grid === 'small' ? words.small?.seeds : undefined;
   const seeds = seedsOf(asked ?? small ?? words.seeds);
   if (typeof seeds !== 'string') return seeds;
@@ -84,12 +88,12 @@ function seedsAsked(words: StudyWords, { seeds: asked, grid }: StudyRequest, rep
 }
 
 /** What a measure is called in the table. */
-export function columnOf(words: MeasureChoiceWords): string {
+export function columnOf(words: DecodedMeasureChoice): string {
   return typeof words === 'string' ? words : (words.as ?? words.measure);
 }
 
-const measuresIn = ({ measures }: StudyWords): string[] => [...measures.map(columnOf), 'passed'];
-const columnsIn = (words: StudyWords): string[] => [
+const measuresIn = ({ measures }: DecodedStudy): string[] => [...measures.map(columnOf), 'passed'];
+const columnsIn = (words: DecodedStudy): string[] => [
   ...measuresIn(words),
   ...(words.contrasts ?? []).map(({ as }) => as),
 ];
@@ -113,7 +117,7 @@ function checkLabels(given: Cell['labels'], axes: readonly Axis[], path: KeyPath
   }
 }
 
-function checkPublished(words: StudyWords, axes: readonly Axis[], report: ReportProblem): void {
+function checkPublished(words: DecodedStudy, axes: readonly Axis[], report: ReportProblem): void {
   if (words.published === undefined) return;
   checkColumn(words.published.of, columnsIn(words), ['published', 'of'], report);
   words.published.figures.forEach(({ cell }, index) => {
@@ -124,7 +128,7 @@ function checkPublished(words: StudyWords, axes: readonly Axis[], report: Report
   });
 }
 
-function checkContrasts(words: StudyWords, axes: readonly Axis[], report: ReportProblem): void {
+function checkContrasts(words: DecodedStudy, axes: readonly Axis[], report: ReportProblem): void {
   const { contrasts = [], sensitivity = [] } = words;
   const measures = measuresIn(words);
   const columns = columnsIn(words);
@@ -155,7 +159,7 @@ function checkContrasts(words: StudyWords, axes: readonly Axis[], report: Report
   });
 }
 
-function checkClaims(chart: ChartWords, columns: readonly string[], path: KeyPath, report: ReportProblem): void {
+function checkClaims(chart: DecodedChart, columns: readonly string[], path: KeyPath, report: ReportProblem): void {
   if (chart.chart !== 'study-regions') {
     const key = (['regions', 'otherwise', 'marks'] as const).find((one) => chart[one] !== undefined);
     if (key !== undefined) report([...path, key], 'belongs to the chart study-regions');
@@ -176,7 +180,7 @@ function checkClaims(chart: ChartWords, columns: readonly string[], path: KeyPat
   }
 }
 
-function checkCharts(words: StudyWords, report: ReportProblem): void {
+function checkCharts(words: DecodedStudy, report: ReportProblem): void {
   const columns = columnsIn(words);
   const axes = Object.keys(words.axes);
   (words.charts ?? []).forEach((chart, index) => {
@@ -199,7 +203,7 @@ function checkCharts(words: StudyWords, report: ReportProblem): void {
 }
 
 /** Which keys of a chart name axes, and which a measure. */
-function wantedBy({ chart }: ChartWords): readonly (readonly ['x' | 'y' | 'colour', 'axis' | 'measure'])[] {
+function wantedBy({ chart }: DecodedChart): readonly (readonly ['x' | 'y' | 'colour', 'axis' | 'measure'])[] {
   // Only the roles of the scenario say which measures have curves, so the plan checks that `y`.
   if (chart === 'study-curves') return [['colour', 'axis']];
   if (chart === 'study-heat') {
@@ -260,7 +264,7 @@ const takenNames: ReadonlySet<string> = new Set([
 ]);
 
 /** All axes in the order of the file; what is wrong with them is reported. */
-export function axesOf(words: StudyWords, root: SourceNode, grid: 'full' | 'small', report: ReportProblem): Axis[] {
+export function axesOf(words: DecodedStudy, root: SourceNode, grid: 'full' | 'small', report: ReportProblem): Axis[] {
   const axes = Object.entries(words.axes).map(([name, axis]): Axis => {
     const path: KeyPath = ['axes', name];
     if (takenNames.has(name)) report(path, `"${name}" is a column of every table: give the axis another name`);
@@ -295,7 +299,7 @@ function smaller(axis: Axis, labels: readonly Label[], report: ReportProblem): A
   return { ...axis, values: axis.values.filter(({ label }) => wanted.includes(String(label))) };
 }
 
-function valuesOf(axis: AxisWords, path: KeyPath, root: SourceNode, report: ReportProblem): AxisValue[] {
+function valuesOf(axis: DecodedAxis, path: KeyPath, root: SourceNode, report: ReportProblem): AxisValue[] {
   if (axis.values.length === 0) report([...path, 'values'], 'has no values, so nothing would run');
   const seen = new Set<string>();
   return axis.values.map((words, index) => {
@@ -308,7 +312,7 @@ function valuesOf(axis: AxisWords, path: KeyPath, root: SourceNode, report: Repo
 }
 
 function valueOf(
-  words: AxisWords['values'][number],
+  words: DecodedAxis['values'][number],
   path: string | undefined,
   node: SourceNode,
   wrong: (message: string) => void,

@@ -190,14 +190,14 @@ const Words = Schema.Struct({
   small: optional(Small),
 });
 
-export type StudyWords = typeof Words.Type;
-export type AxisWords = typeof Axis.Type;
-export type ChartWords = typeof Chart.Type;
-export type ContrastWords = typeof Contrast.Type;
-export type PublishedWords = typeof Published.Type;
-export type ClaimWords = typeof Claim.Type;
-export type SeedsWords = typeof Seeds.Type;
-export type MeasureChoiceWords = typeof MeasureWords.Type;
+export type DecodedStudy = typeof Words.Type;
+export type DecodedAxis = typeof Axis.Type;
+export type DecodedChart = typeof Chart.Type;
+export type DecodedContrast = typeof Contrast.Type;
+export type PublishedFigures = typeof Published.Type;
+export type DecodedClaim = typeof Claim.Type;
+export type DecodedSeeds = typeof Seeds.Type;
+export type DecodedMeasureChoice = typeof MeasureWords.Type;
 
 /** The schema of a study file. */
 export const studySchema = Words as unknown as LooseSchema;

@@ -7,12 +7,12 @@ import type { RoleDefinition } from '../../authoring/actors/role-definition.ts';
 import { isObject, describeValue } from '../../kernel/user-code/user-calls.ts';
 import { ModelRefused, type HistoryModel } from './calls.ts';
 import { ownModel } from './own-model.ts';
-import { storeMapping, type OperationsByName, type StoreMapping, type StoreWords } from './store-mapping.ts';
+import { storeMapping, type OperationsByName, type StoreMapping, type StoreMappingOptions } from './store-mapping.ts';
 import { storeModel } from './store-model.ts';
 import { tokenOf } from './tokens.ts';
 
 /** What a history of calls is judged against. */
-export type ModelChoice = StoreWords & {
+export type ModelChoice = StoreMappingOptions & {
   /** Inferred from the operations if it is left out. */
   readonly model?: 'register' | 'key-value' | SequentialModel;
   /** Operations that the model lacks, and that change nothing which it describes. */

@@ -5,7 +5,7 @@ import type { Value } from '../../kernel/codec.ts';
 import { ModelRefused } from './calls.ts';
 
 /** How the operations of a role map to a built-in model. What is left out is inferred. */
-export type StoreWords = {
+export type StoreMappingOptions = {
   /** Names of operations. */
   readonly read?: string | readonly string[];
   readonly write?: string | readonly string[];
@@ -61,7 +61,7 @@ const partsOf: Readonly<Record<Verb, readonly Part[]>> = {
 /** Throws `ModelRefused` where the mapping is not clear. */
 export function storeMapping(
   model: 'register' | 'key-value' | undefined,
-  words: StoreWords,
+  words: StoreMappingOptions,
   offered: OperationsByName,
 ): StoreMapping {
   const verbOf = verbsOf(words, offered);
@@ -97,7 +97,7 @@ export function storeMapping(
   return { operations, initial };
 }
 
-function verbsOf(words: StoreWords, offered: OperationsByName): Map<string, Verb> {
+function verbsOf(words: StoreMappingOptions, offered: OperationsByName): Map<string, Verb> {
   const verbOf = new Map<string, Verb>();
   for (const verb of verbs) {
     for (const name of [words[verb] ?? []].flat()) {
@@ -122,7 +122,7 @@ function mappedFields(
   name: string,
   input: readonly string[],
   parts: readonly Part[],
-  words: StoreWords,
+  words: StoreMappingOptions,
 ): MappedOperation['fields'] {
   let free = input;
   return parts.map((part) => {
@@ -156,7 +156,7 @@ function wrapperOf(
   name: string,
   result: AST | undefined,
   written: { readonly field: string; readonly ast: AST },
-  words: StoreWords,
+  words: StoreMappingOptions,
 ): string | undefined {
   const fields = result === undefined ? [] : [...fieldsIn(result).keys()];
   if (fields.length === 0) {

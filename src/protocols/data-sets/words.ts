@@ -165,11 +165,11 @@ export const dataWords = {
 
 export type WrittenData = Schema.Struct<typeof dataWords>['Type'];
 /** The options that decide how data are read. */
-export type ReadingWords = Pick<WrittenData, 'dataset'> &
+export type ReadingOptions = Pick<WrittenData, 'dataset'> &
   Partial<Pick<WrittenData, keyof typeof ownWords | 'partition'>>;
 
 /** The options for reading user-supplied data. */
-export function ownOptionsOf(words: ReadingWords): OwnOptions {
+export function ownOptionsOf(words: ReadingOptions): OwnOptions {
   const {
     label,
     imageSize,
@@ -209,7 +209,7 @@ export function ownOptionsOf(words: ReadingWords): OwnOptions {
   };
 }
 
-function requireUnlabelledText({ dataset, text, label, partition }: ReadingWords): void {
+function requireUnlabelledText({ dataset, text, label, partition }: ReadingOptions): void {
   if (text === undefined || !isTableFormat(ownName(dataset)?.format)) {
     throw new SectionRefused('name a table as the data set, and its column of text under training.text', ['predict']);
   }
@@ -223,7 +223,7 @@ function requireUnlabelledText({ dataset, text, label, partition }: ReadingWords
 }
 
 /** Throws `SectionRefused` for incompatible options. */
-export function requireFittingWords(words: ReadingWords): void {
+export function requireFittingWords(words: ReadingOptions): void {
   const { dataset, partition, partitionBy, label, predict, missing, features, text, testData = '' } = words;
   if (predict === 'text') requireUnlabelledText(words);
   const format = ownName(dataset)?.format;
@@ -254,7 +254,7 @@ export function requireFittingWords(words: ReadingWords): void {
 }
 
 /** Warns of an option that has no effect on this data set or partition. */
-export function tableAdvice(said: ReadingWords): readonly string[] {
+export function tableAdvice(said: ReadingOptions): readonly string[] {
   const { dataset } = said;
   for (const { what, formats, words } of wordsOfFormats) {
     const idle = words.find((word) => said[word] !== undefined);
@@ -265,7 +265,7 @@ export function tableAdvice(said: ReadingWords): readonly string[] {
 }
 
 /** Warns of a column of clients that is only left out of the features. */
-export function partitionAdvice({ partition, partitionBy }: ReadingWords): readonly string[] {
+export function partitionAdvice({ partition, partitionBy }: ReadingOptions): readonly string[] {
   if (partitionBy === undefined || partition === 'column') return [];
   return [
     `training.partition is ${partition}, so ${partitionBy} does not divide the samples: training.partition: column does that.`,

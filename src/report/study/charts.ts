@@ -8,7 +8,7 @@ import { columnsOf } from '../../analysis/study/contrasts.ts';
 import type { Axis } from '../../analysis/study/grid.ts';
 import { figureName, type ChosenMeasure } from '../../analysis/study/measures/define.ts';
 import { describeRounds, type StudySummary } from '../../analysis/study/summary.ts';
-import { curveAxes, type ChartWords } from '../../analysis/study/words.ts';
+import { curveAxes, type DecodedChart } from '../../analysis/study/words.ts';
 import { present } from '../../kernel/assert.ts';
 import type { Table } from '../../kernel/text/table.ts';
 import { readChart, type ChartSpecification } from '../chart.ts';
@@ -39,7 +39,7 @@ const unaskedCellsMax = 64;
  * The study's own charts. If none of them has curves, each measure that the study asks about follows by round, and the
  * first of these that is no cost of rounds also by time and by bytes.
  */
-export function listCharts({ plan, curves, entries }: StudySummary): ChartWords[] {
+export function listCharts({ plan, curves, entries }: StudySummary): DecodedChart[] {
   const hasOwnCurves = plan.charts.some(({ chart }) => chart === 'study-curves');
   if (hasOwnCurves || plan.cells.length > unaskedCellsMax) return [...plan.charts];
   const has = (by: string, y: string): boolean => curves.some((one) => one.by === by && one.measure.column === y);
@@ -55,7 +55,7 @@ export function listCharts({ plan, curves, entries }: StudySummary): ChartWords[
 }
 
 /** The charts of a study, in their order. Throws `ChartRefused`. */
-export function studyCharts(summary: StudySummary, charts: readonly ChartWords[]): Promise<PageChart[]> {
+export function studyCharts(summary: StudySummary, charts: readonly DecodedChart[]): Promise<PageChart[]> {
   const placed = charts.map((words) => ({ words, axes: placeAxes(words, summary.plan.axes, charts) }));
   const seriesAxes = placed.filter(({ words }) => !hasFields(words)).map(({ axes }) => axes.series);
   return Promise.all(
@@ -89,7 +89,7 @@ const curveTitles: Readonly<Record<string, readonly [axis: string, inSentence: s
 /** Bytes are written as 20k and 1.5M. */
 const axisOfUnit = (unit: string): Words => (unit === 'B' ? { labelExpr: "format(datum.value, '~s')" } : {});
 
-function describeChart(summary: StudySummary, words: ChartWords, axes: ChartAxes): Content {
+function describeChart(summary: StudySummary, words: DecodedChart, axes: ChartAxes): Content {
   const count = summary.plan.seeds.length;
   const seeds = count === 1 ? 'one seed' : `${count} seeds`;
   const mean = `the mean over ${seeds}`;
@@ -156,7 +156,7 @@ function describeChart(summary: StudySummary, words: ChartWords, axes: ChartAxes
   };
 }
 
-function describeCurves(summary: StudySummary, { x, y }: ChartWords, axes: ChartAxes, mean: string): Content {
+function describeCurves(summary: StudySummary, { x, y }: DecodedChart, axes: ChartAxes, mean: string): Content {
   const { seeds, curves } = summary.plan;
   const measure = curves.find(({ column }) => column === y)!;
   const table = curveTable(summary, axes, x, measure);

@@ -1,6 +1,6 @@
 /** Which axis of a study a chart shows by colour, and which ones make panels. */
 import type { Axis, Cell } from '../../analysis/study/grid.ts';
-import type { ChartWords } from '../../analysis/study/words.ts';
+import type { DecodedChart } from '../../analysis/study/words.ts';
 import type { ChartSpecification } from '../chart.ts';
 
 export interface ChartAxes {
@@ -13,13 +13,13 @@ export interface ChartAxes {
 }
 
 /** Whether a chart has a field for each cell, and so no series. */
-export const hasFields = ({ chart }: ChartWords): boolean => chart === 'study-heat' || chart === 'study-regions';
+export const hasFields = ({ chart }: DecodedChart): boolean => chart === 'study-heat' || chart === 'study-regions';
 
 /**
  * Gives every axis with several values a place in a chart. Without `colour`, the series are those of another chart, or
  * else of an axis of names, such as algorithms, rather than of numbers.
  */
-export function placeAxes(words: ChartWords, axes: readonly Axis[], charts: readonly ChartWords[]): ChartAxes {
+export function placeAxes(words: DecodedChart, axes: readonly Axis[], charts: readonly DecodedChart[]): ChartAxes {
   const { chart, x, y, colour } = words;
   const isTradeOff = chart === 'study-trade-off';
   const taken = hasFields(words) ? [x, y] : isTradeOff || chart === 'study-curves' ? [colour] : [x, colour];

@@ -1,7 +1,7 @@
 /** The chart of regions: for each cell of a study, the claim that its intervals support. */
 import type { Axis } from '../../analysis/study/grid.ts';
 import type { CellEstimate, StudySummary } from '../../analysis/study/summary.ts';
-import type { ChartWords, ClaimWords } from '../../analysis/study/words.ts';
+import type { DecodedChart, DecodedClaim } from '../../analysis/study/words.ts';
 import type { Table } from '../../kernel/text/table.ts';
 import { estimateText, figureText, roundsText } from './numbers.ts';
 import { placeCell, placeColumns, type ChartAxes } from './panels.ts';
@@ -12,7 +12,7 @@ const regionColours = ['series-2', 'series-5', 'series-4', 'series-7'];
 
 /** Undefined if the interval holds the bound, or if runs are missing. */
 function holds(
-  { above, below }: ClaimWords,
+  { above, below }: DecodedClaim,
   { estimate: { low, high }, missing, failed }: CellEstimate,
 ): boolean | undefined {
   if (low === null || high === null || missing + failed > 0) return undefined;
@@ -20,19 +20,19 @@ function holds(
   return low > above ? true : high <= above ? false : undefined;
 }
 
-const otherwiseOf = ({ otherwise = 'otherwise' }: ChartWords): string => otherwise;
+const otherwiseOf = ({ otherwise = 'otherwise' }: DecodedChart): string => otherwise;
 
 /** The data of the chart: a row for each cell. */
 export function regionsTable(
   { plan, estimates }: StudySummary,
   axes: ChartAxes,
   [x, y]: readonly [Axis, Axis],
-  words: ChartWords,
+  words: DecodedChart,
 ): Table {
   const { regions = [], marks = [] } = words;
   const byCell = Map.groupBy(estimates, ({ cell }) => cell);
   const rows = plan.cells.map((cell) => {
-    const of = (claim: ClaimWords): CellEstimate =>
+    const of = (claim: DecodedClaim): CellEstimate =>
       byCell.get(cell)!.find(({ measure }) => measure.column === claim.of)!;
     const verdicts = regions.map((claim) => holds(claim, of(claim)));
     const region =
@@ -53,16 +53,16 @@ export function regionsTable(
 }
 
 /** A mark goes by the mean, since it usually shows a prediction, which has no spread. */
-const isMarked = ({ above, below }: ClaimWords, { estimate: { mean } }: CellEstimate): boolean =>
+const isMarked = ({ above, below }: DecodedClaim, { estimate: { mean } }: CellEstimate): boolean =>
   mean !== null && (above === undefined ? mean < below! : mean > above);
 
-export const regionScale = (words: ChartWords): object => ({
+export const regionScale = (words: DecodedChart): object => ({
   domain: [...words.regions!.map(({ label }) => label), undecided, otherwiseOf(words)],
   range: [...regionColours.slice(0, words.regions!.length), 'pale', 'series-1'].map((colour) => `var(--${colour})`),
 });
 
-export function regionsCaption({ regions = [], marks = [] }: ChartWords, seeds: string): string {
-  const claimText = ({ label, of, above, below }: ClaimWords): string =>
+export function regionsCaption({ regions = [], marks = [] }: DecodedChart, seeds: string): string {
+  const claimText = ({ label, of, above, below }: DecodedClaim): string =>
     `${label} (${of} ${above === undefined ? `below ${below}` : `above ${above}`})`;
   return [
     `A field has the colour of the first claim that its 95 % interval over ${seeds} supports: ${regions.map(claimText).join(', ')}.`,

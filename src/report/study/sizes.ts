@@ -1,6 +1,6 @@
 /** The sizes of a study's chart, on a wide page or in a file, and on a phone. All are in pixels. */
 import type { Axis } from '../../analysis/study/grid.ts';
-import type { ChartWords } from '../../analysis/study/words.ts';
+import type { DecodedChart } from '../../analysis/study/words.ts';
 import { listSeries } from './looks.ts';
 import { hasFields, type ChartAxes } from './panels.ts';
 
@@ -17,7 +17,7 @@ const widthOfLabels = (axis: Axis | undefined): number =>
 
 /** The number of panels side by side, and the values for the sizes in a specification. */
 export function sizeChart(
-  words: ChartWords,
+  words: DecodedChart,
   allAxes: readonly Axis[],
   { series, panels }: ChartAxes,
   room: Room,

@@ -143,9 +143,9 @@ function endingWords(selectors: SelectorSchemas) {
   });
 }
 
-export type EndingWords = ReturnType<typeof endingWords>['Type'];
-export type CallWords = ReturnType<typeof callWords>['Type'];
-export type WorkloadWords = ReturnType<typeof workloadWords>['Type'];
+export type DecodedEnding = ReturnType<typeof endingWords>['Type'];
+export type DecodedCall = ReturnType<typeof callWords>['Type'];
+export type DecodedWorkload = ReturnType<typeof workloadWords>['Type'];
 
 /** The schemas of the three keys. */
 export function callKeys(registry: Registry, selectors: SelectorSchemas): Schema.Struct.Fields {
@@ -176,17 +176,17 @@ export function callWordsOf({ written, workloads, ending }: CallPlan, registry: 
   };
 }
 
-function endingWordsOf({ healAtUs, settleUs, verify, baseline }: EndingPlan, registry: Registry): EndingWords {
+function endingWordsOf({ healAtUs, settleUs, verify, baseline }: EndingPlan, registry: Registry): DecodedEnding {
   const lines = verify?.map((call) => lineOf(call, registry)).map(({ id: _id, at: _at, ...line }) => line);
   return { heal: healAtUs, settle: settleUs, ...(lines && { verify: lines }), ...(baseline && { baseline }) };
 }
 
-function lineOf({ trigger, who, timeoutUs, retry, ...rest }: WrittenCall, { progress }: Registry): CallWords {
+function lineOf({ trigger, who, timeoutUs, retry, ...rest }: WrittenCall, { progress }: Registry): DecodedCall {
   const node = who.kind === 'nodes' && who.nodes.length === 1 ? who.nodes[0]! : selectorWordsOf(who);
   return { ...rest, at: triggerWordsOf(trigger, progress), node, timeout: timeoutUs, ...retry };
 }
 
-function workloadWordsOf({ who, everyUs, fromUs, untilUs, timeoutUs, retry, ...rest }: Workload): WorkloadWords {
+function workloadWordsOf({ who, everyUs, fromUs, untilUs, timeoutUs, retry, ...rest }: Workload): DecodedWorkload {
   const until = untilUs === undefined ? {} : { until: untilUs };
   return { ...rest, nodes: selectorWordsOf(who), every: everyUs, from: fromUs, ...until, timeout: timeoutUs, ...retry };
 }

@@ -38,8 +38,8 @@ import type { Registry } from '../registry.ts';
 import type { ResolveContext } from '../resolve-context.ts';
 import { versionsOf } from '../roles/role-versions.ts';
 import { youngerKey, type YoungerKey } from '../top-level-keys.ts';
-import type { ScenarioWords } from '../words.ts';
-import type { CallWords, EndingWords, WorkloadWords } from './call-words.ts';
+import type { DecodedScenario } from '../words.ts';
+import type { DecodedCall, DecodedEnding, DecodedWorkload } from './call-words.ts';
 import { needsEnding, resolveEnding, spanOf, type BeforeEnding } from './ending.ts';
 
 const firstCallUs = microsPerSecond;
@@ -54,15 +54,15 @@ const workloadDefaults = {
   callsPerClientMax: 200,
 };
 
-type Words = ScenarioWords & Readonly<Record<string, unknown>>;
+type Words = DecodedScenario & Readonly<Record<string, unknown>>;
 
 function callWordsIn(
   words: Words,
   registry: Registry,
-): { lines: readonly CallWords[]; loads: readonly WorkloadWords[]; ending: EndingWords | undefined } {
+): { lines: readonly DecodedCall[]; loads: readonly DecodedWorkload[]; ending: DecodedEnding | undefined } {
   const listAt = (name: YoungerKey): unknown[] => [words[youngerKey(name, registry)] ?? []].flat();
-  const [ending] = listAt('finally') as EndingWords[];
-  return { lines: listAt('operate') as CallWords[], loads: listAt('workload') as WorkloadWords[], ending };
+  const [ending] = listAt('finally') as DecodedEnding[];
+  return { lines: listAt('operate') as DecodedCall[], loads: listAt('workload') as DecodedWorkload[], ending };
 }
 
 export function hasCalls(words: Words, registry: Registry): boolean {
@@ -84,7 +84,7 @@ export function resolveCalls(
   context: ResolveContext,
 ): CallPlan | undefined {
   const { afterCalls, virtualTime } = words.limits ?? {};
-  const implied: EndingWords | undefined = needsEnding(run.expect, context.vocabulary) ? {} : undefined;
+  const implied: DecodedEnding | undefined = needsEnding(run.expect, context.vocabulary) ? {} : undefined;
   const { lines, loads, ending = implied } = callWordsIn(words, registry);
   if (!hasCalls(words, registry) && ending === undefined) {
     if (afterCalls !== undefined) context.report(['limits', 'afterCalls'], 'has no effect without operate or workload');
@@ -175,7 +175,7 @@ class CallReader {
     return nodes;
   }
 
-  #select(words: NonNullable<CallWords['node']>, path: KeyPath, drawName: string, hasObserver = false): Selection {
+  #select(words: NonNullable<DecodedCall['node']>, path: KeyPath, drawName: string, hasObserver = false): Selection {
     const place = { path, drawName, taken: new Set<NodeId>(), hasObserver };
     // A role of this name goes first.
     if (words === 'observer' && !this.#context.nodes.has(words)) return resolveSelector(words, place, this.#context);
@@ -220,7 +220,7 @@ class CallReader {
     this.#report(path, `does not follow the schema of ${what}${remedy}`);
   }
 
-  lines(lines: readonly CallWords[], key: string, hasWorkload: boolean): WrittenCall[] {
+  lines(lines: readonly DecodedCall[], key: string, hasWorkload: boolean): WrittenCall[] {
     const ids = new Set<string>();
     const calls: WrittenCall[] = [];
     for (const [index, words] of lines.entries()) {
@@ -235,7 +235,7 @@ class CallReader {
     return calls;
   }
 
-  finalLines(lines: NonNullable<EndingWords['verify']>, path: KeyPath): FinalCall[] {
+  finalLines(lines: NonNullable<DecodedEnding['verify']>, path: KeyPath): FinalCall[] {
     const trigger: Trigger = { kind: 'record', record: 'world-settled', where: {}, offsetUs: 0 };
     return lines.map((words, index) => {
       const line = this.#line(finalCallId(index), words, undefined, [...path, index]);
@@ -253,7 +253,7 @@ class CallReader {
     });
   }
 
-  #line(id: string, words: CallWords, previous: WrittenCall | undefined, path: KeyPath): WrittenCall {
+  #line(id: string, words: DecodedCall, previous: WrittenCall | undefined, path: KeyPath): WrittenCall {
     const { name, node, input = {} } = words;
     const isOfSteward = this.#findStewardOperations(name) !== undefined;
     const { timeout = isOfSteward ? stewardTimeoutDefaultUs : writtenTimeoutDefaultUs } = words;
@@ -288,7 +288,7 @@ class CallReader {
     return who.kind === 'nodes' && who.nodes.length === all.length;
   }
 
-  #expectation(words: CallWords['expect'], path: KeyPath): ExpectedEnd | undefined {
+  #expectation(words: DecodedCall['expect'], path: KeyPath): ExpectedEnd | undefined {
     if (typeof words !== 'object') return words;
     const { result, declined } = words;
     if (result !== undefined && declined === undefined) return { result };
@@ -297,7 +297,7 @@ class CallReader {
     return undefined;
   }
 
-  #trigger({ at }: CallWords, previous: WrittenCall | undefined, path: KeyPath): Trigger {
+  #trigger({ at }: DecodedCall, previous: WrittenCall | undefined, path: KeyPath): Trigger {
     if (at === undefined) {
       if (previous === undefined) return { kind: 'time', atUs: Math.min(firstCallUs, Math.floor(this.#endUs / 2)) };
       return { kind: 'record', record: endedKind, where: { call: previous.id }, offsetUs: microsPerMs };
@@ -330,7 +330,7 @@ class CallReader {
   }
 
   /** `calmFromUs` is when the faults are over, as far as the file says. */
-  workload(words: WorkloadWords, path: KeyPath, calmFromUs: Micros, isWrittenOut: boolean): Workload {
+  workload(words: DecodedWorkload, path: KeyPath, calmFromUs: Micros, isWrittenOut: boolean): Workload {
     const defaults = workloadDefaults;
     const { retries: _retries, failover: _failover, ...others } = words;
     const { nodes, clients = defaults.clients, every, from, until, timeout = defaults.timeoutUs, ...rest } = others;

@@ -12,7 +12,7 @@ import { findReadyProperty, recovers, RecoversOptions } from '../properties/read
 import type { Registry } from '../registry.ts';
 import type { ResolveContext } from '../resolve-context.ts';
 import type { Expectation } from '../resolved.ts';
-import type { EndingWords } from './call-words.ts';
+import type { DecodedEnding } from './call-words.ts';
 
 const settleDefaultUs = 10 * microsPerSecond;
 /** How long a workload is taken to last if only its number of calls is known. */
@@ -42,7 +42,7 @@ export function spanOf({ effect }: Fault): Micros {
 
 /** Resolves all of `finally` but its calls. `path` is that of the key. */
 export function resolveEnding(
-  words: EndingWords,
+  words: DecodedEnding,
   path: KeyPath,
   run: BeforeEnding,
   context: ResolveContext,

@@ -12,7 +12,7 @@ import { resolveSelector } from '../faults/selectors.ts';
 import { isObservable } from '../registry.ts';
 import { reportUnknownKind, type ResolveContext } from '../resolve-context.ts';
 import { SharedFate } from './shared-fate.ts';
-import { chaosKinds, chaosKindsDefault, type ChaosKind, type ChaosWords, type Range } from './words.ts';
+import { chaosKinds, chaosKindsDefault, type ChaosKind, type DecodedChaos, type Range } from './words.ts';
 
 /** One role that chaos strikes. */
 export interface StruckRole {
@@ -54,7 +54,7 @@ export const stopsNodes = ({ of }: ChaosKind): boolean => of.lasts === 'restart'
 const spanText = (us: number): string => writeQuantity(us, dimensions.duration);
 
 /** The plan that the words mean; what is wrong with them is reported. */
-export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: ResolveContext): ChaosPlan {
+export function readChaos(words: DecodedChaos, virtualTimeMaxUs: Micros, context: ResolveContext): ChaosPlan {
   const known = chaosKinds();
   const kinds = words.kinds?.map((name) => known.find((kind) => kind.name === name)!) ?? chaosKindsDefault();
   checkTimes(words, virtualTimeMaxUs, context);
@@ -85,7 +85,7 @@ export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: 
 }
 
 function checkTimes(
-  { until, lasting, strength, strikes }: ChaosWords,
+  { until, lasting, strength, strikes }: DecodedChaos,
   virtualTimeMaxUs: Micros,
   { report }: ResolveContext,
 ): void {
@@ -109,7 +109,7 @@ function checkTimes(
 }
 
 function checkKinds(
-  { kinds: given, dead = {} }: ChaosWords,
+  { kinds: given, dead = {} }: DecodedChaos,
   kinds: readonly ChaosKind[],
   { report }: ResolveContext,
 ): void {
@@ -125,7 +125,7 @@ function checkKinds(
   }
 }
 
-function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: ResolveContext): void {
+function checkRoles({ atOnce, dead = {}, aim = {} }: DecodedChaos, context: ResolveContext): void {
   const { report } = context;
   if (Object.keys(atOnce).length === 0) report(['chaos', 'atOnce'], 'names no role, so no node would get a fault');
   for (const [role, count] of Object.entries(atOnce)) {
@@ -155,7 +155,7 @@ function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: Resolv
   }
 }
 
-function checkObservers({ atOnce, observers = {} }: ChaosWords, context: ResolveContext): void {
+function checkObservers({ atOnce, observers = {} }: DecodedChaos, context: ResolveContext): void {
   const { report, vocabulary } = context;
   for (const [role, observation] of Object.entries(observers)) {
     const path = ['chaos', 'observers', role];
@@ -169,7 +169,7 @@ function checkObservers({ atOnce, observers = {} }: ChaosWords, context: Resolve
   }
 }
 
-function struckRole(role: string, words: ChaosWords, nodes: readonly NodeId[]): StruckRole {
+function struckRole(role: string, words: DecodedChaos, nodes: readonly NodeId[]): StruckRole {
   const { atOnce, dead = {}, aim = {}, observers = {} } = words;
   const limit = atOnce[role]!;
   const observation = observers[role];

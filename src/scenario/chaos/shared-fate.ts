@@ -7,7 +7,7 @@
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { MachineNodes, MachineRoutes } from '../../kernel/network/machines.ts';
 import { waysOf, type ResolveContext } from '../resolve-context.ts';
-import type { ChaosWords } from './words.ts';
+import type { DecodedChaos } from './words.ts';
 
 const roleOf = (node: NodeId): string => parseNodeId(node)!.role;
 
@@ -15,10 +15,10 @@ export class SharedFate {
   readonly ways: MachineRoutes;
   /** The roles whose strikes may use up a limit together, so that they cannot be drawn each by itself. */
   readonly coupled: ReadonlySet<string>;
-  readonly #words: ChaosWords;
+  readonly #words: DecodedChaos;
   readonly #context: ResolveContext;
 
-  constructor(words: ChaosWords, context: ResolveContext) {
+  constructor(words: DecodedChaos, context: ResolveContext) {
     this.#words = words;
     this.#context = context;
     this.ways = waysOf(context);
@@ -34,7 +34,7 @@ export class SharedFate {
   }
 
   /** The first role of which these are more nodes than `most` allows, with their number. */
-  #excess(nodes: readonly NodeId[], most: ChaosWords['atOnce']): readonly [role: string, count: number] | undefined {
+  #excess(nodes: readonly NodeId[], most: DecodedChaos['atOnce']): readonly [role: string, count: number] | undefined {
     const counts = [...Map.groupBy(nodes, roleOf)].map(([role, { length }]) => [role, length] as const);
     return counts.find(([role, count]) => !this.#goesAlong(role) && most[role] !== 'all' && count > (most[role] ?? 0));
   }
@@ -62,7 +62,7 @@ export class SharedFate {
     return nodes.filter((_, index) => !spared.includes(machines[index]!));
   }
 
-  #report(path: readonly string[], machine: MachineNodes | undefined, key: string, most: ChaosWords['atOnce']): void {
+  #report(path: readonly string[], machine: MachineNodes | undefined, key: string, most: DecodedChaos['atOnce']): void {
     if (machine === undefined) return;
     const [role, count] = this.#excess(machine, most)!;
     this.#context.report(

@@ -160,4 +160,4 @@ export function chaosWords(roleNames: readonly string[]) {
   }).annotate({ description: 'Faults that each seed draws for itself.', shortForm: {} });
 }
 
-export type ChaosWords = ReturnType<typeof chaosWords>['Type'];
+export type DecodedChaos = ReturnType<typeof chaosWords>['Type'];

@@ -115,13 +115,13 @@ export const reseedWords = Schema.Struct({
 });
 
 /** One fault as it is in the file, with the words of its kind under the kind's name. */
-export interface FaultWords {
+export interface DecodedFault {
   readonly id: string;
-  readonly at?: AtWords;
+  readonly at?: DecodedTrigger;
   readonly for?: Micros;
   readonly drawn?: boolean;
   readonly inWrite?: number;
   readonly roster?: boolean;
   readonly [kind: string]: unknown;
 }
-export type AtWords = typeof At.Type;
+export type DecodedTrigger = typeof At.Type;

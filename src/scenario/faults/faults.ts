@@ -18,14 +18,14 @@ import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { KeyPath } from '../problems.ts';
 import { reportUnknown, waysOf, type ResolveContext } from '../resolve-context.ts';
-import type { FaultWords } from './fault-words.ts';
+import type { DecodedFault } from './fault-words.ts';
 import { checkFrameIdentity } from './frame-identity.ts';
 import { resolveSelector } from './selectors.ts';
 import { resolveTrigger } from './triggers.ts';
 
 /** All faults of a file; ids are unique. */
 export function resolveFaults(
-  words: readonly FaultWords[],
+  words: readonly DecodedFault[],
   virtualTimeMaxUs: number,
   context: ResolveContext,
 ): Fault[] {
@@ -71,7 +71,7 @@ function drawnAmongMembers(
 }
 
 function resolveFault(
-  words: FaultWords,
+  words: DecodedFault,
   path: KeyPath,
   virtualTimeMaxUs: number,
   context: ResolveContext,
@@ -128,7 +128,7 @@ function checkCrossesLink(effect: FaultEffect, path: KeyPath, context: ResolveCo
 }
 
 /** The one kind of a fault. `restart` beside a kind that stops nodes is its companion, and no kind. */
-function kindOf(words: FaultWords, path: KeyPath, context: ResolveContext): AnyFaultKind | undefined {
+function kindOf(words: DecodedFault, path: KeyPath, context: ResolveContext): AnyFaultKind | undefined {
   const present = faultKinds().filter(({ name }) => words[name] !== undefined);
   const stops = present.some(({ lasts }) => lasts === 'restart');
   const kinds = present.filter(({ name }) => !(name === 'restart' && stops));
@@ -145,7 +145,7 @@ function kindOf(words: FaultWords, path: KeyPath, context: ResolveContext): AnyF
 
 /** `for`, `restart`, `inWrite` and `roster` stand only where they mean something. */
 function checkCompanions(
-  words: FaultWords,
+  words: DecodedFault,
   { name, lasts }: AnyFaultKind,
   path: KeyPath,
   context: ResolveContext,

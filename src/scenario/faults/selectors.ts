@@ -9,7 +9,7 @@
 import type { Selection } from '../../faults/faults.ts';
 import {
   observerSelection,
-  type OfRoleWords,
+  type RoleSelection,
   type SelectorKeys,
   type SelectorWords,
 } from '../../faults/selector-words.ts';
@@ -62,7 +62,7 @@ const otherKeys: ReadonlySet<string> = new Set(['id', 'ids', 'region']);
 
 function selectedBy(key: string, value: unknown, place: SelectorPlace, context: ResolveContext): readonly NodeId[] {
   if (key === 'region') return inRegion(value as string, place.path, context);
-  if (!otherKeys.has(key)) return selectFromRole(key, value as OfRoleWords, place, context);
+  if (!otherKeys.has(key)) return selectFromRole(key, value as RoleSelection, place, context);
   return named([value as string | readonly string[]].flat(), place.path, context);
 }
 
@@ -144,7 +144,7 @@ function rolesNodes(role: string, path: KeyPath, context: ResolveContext): reado
 
 function selectFromRole(
   role: string,
-  value: OfRoleWords,
+  value: RoleSelection,
   place: SelectorPlace,
   context: ResolveContext,
 ): readonly NodeId[] {

@@ -10,13 +10,13 @@ import type { SelectorWords } from '../../faults/selector-words.ts';
 import { compareText, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { SourceValue as PlainValue } from '../text/source.ts';
 
-type PlainWords = { readonly [key: string]: PlainValue };
+type PlainMap = { readonly [key: string]: PlainValue };
 
 /** A range needs at least this many nodes. Fewer nodes are named one by one. */
 const rangeNodesMin = 3;
 
 /** A fault's values in their short forms. `nodes` are all nodes of the scenario, in id order. */
-export function shortFault(fault: PlainWords, nodes: readonly NodeId[]): PlainWords {
+export function shortFault(fault: PlainMap, nodes: readonly NodeId[]): PlainMap {
   const needsNoMoment = Object.keys(fault).some((key) => faultKindNamed(key)?.fromStart === true);
   const entries = Object.entries(fault).flatMap(([key, value]): [string, PlainValue][] => {
     if (key === 'at') return needsNoMoment ? [] : [[key, shortMoment(value)]];
@@ -30,8 +30,8 @@ export function shortFault(fault: PlainWords, nodes: readonly NodeId[]): PlainWo
 function shortMoment(at: PlainValue): PlainValue {
   if (typeof at !== 'object' || at === null || Array.isArray(at)) return at;
   return Object.fromEntries(
-    Object.entries(at as PlainWords).filter(([key, value]) => {
-      if (key === 'where') return Object.keys(value as PlainWords).length > 0;
+    Object.entries(at as PlainMap).filter(([key, value]) => {
+      if (key === 'where') return Object.keys(value as PlainMap).length > 0;
       return key !== 'after' || value !== '0us';
     }),
   );
@@ -39,7 +39,7 @@ function shortMoment(at: PlainValue): PlainValue {
 
 function idsOf(value: PlainValue): readonly NodeId[] | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
-  const { ids, ...otherFields } = value as PlainWords;
+  const { ids, ...otherFields } = value as PlainMap;
   return Array.isArray(ids) && Object.keys(otherFields).length === 0 ? (ids as readonly NodeId[]) : undefined;
 }
 
@@ -49,7 +49,7 @@ function shortSelectors(value: PlainValue, nodes: readonly NodeId[]): PlainValue
   if (ids !== undefined) return shortSelector(ids, nodes);
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(
-    Object.entries(value as PlainWords).map(([key, inner]) => {
+    Object.entries(value as PlainMap).map(([key, inner]) => {
       const innerIds = idsOf(inner);
       return [key, innerIds === undefined ? inner : shortSelector(innerIds, nodes)];
     }),

@@ -7,11 +7,11 @@ import { dimensions, readQuantity, writeQuantity } from '../../kernel/text/units
 import type { KeyPath } from '../problems.ts';
 import { isObservable, type Registry } from '../registry.ts';
 import { reportUnknownKind, type ResolveContext } from '../resolve-context.ts';
-import { momentPattern, type AtWords } from './fault-words.ts';
+import { momentPattern, type DecodedTrigger } from './fault-words.ts';
 
 /** The trigger that the words mean; one that cannot fire is reported. */
 export function resolveTrigger(
-  words: AtWords,
+  words: DecodedTrigger,
   path: KeyPath,
   virtualTimeMaxUs: number,
   context: ResolveContext,
@@ -63,7 +63,7 @@ function momentOf(text: string, path: KeyPath, context: ResolveContext): Trigger
   return { kind: 'record', record: progress.opened, where: { [progress.field]: Number(round) }, offsetUs: spanUs ?? 0 };
 }
 
-function observationOf(words: Exclude<AtWords, string>): Trigger {
+function observationOf(words: Exclude<DecodedTrigger, string>): Trigger {
   const { observe: record, where = {}, after: offsetUs = 0, occurrence, since, before, atOnce } = words;
   return {
     kind: 'record',
@@ -78,7 +78,7 @@ function observationOf(words: Exclude<AtWords, string>): Trigger {
 }
 
 /** The words of a trigger. */
-export function triggerWordsOf(trigger: Trigger, progress: Registry['progress']): AtWords {
+export function triggerWordsOf(trigger: Trigger, progress: Registry['progress']): DecodedTrigger {
   if (trigger.kind === 'time') return writeQuantity(trigger.atUs, dimensions.duration);
   const { record, where, offsetUs, occurrence, sinceUs, beforeUs, atOnce } = trigger;
   const fields = Object.keys(where);

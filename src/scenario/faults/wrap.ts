@@ -90,7 +90,7 @@ type EntryWords = {
   readonly who?: string;
   readonly ids?: readonly string[];
 } & OptionValues;
-export type WrapWords = { readonly [role: string]: EntryWords | readonly EntryWords[] };
+export type DecodedWrap = { readonly [role: string]: EntryWords | readonly EntryWords[] };
 
 /** What `wrap` is resolved against. */
 export interface WrapContext extends ResolveContext {
@@ -113,7 +113,7 @@ export function countRounds(sections: ResolvedScenario['sections'], registry: Re
 }
 
 /** All wrappings of a file; no node is wrapped twice. */
-export function resolveWrap(words: WrapWords, expect: readonly Expectation[], context: WrapContext): Wrap[] {
+export function resolveWrap(words: DecodedWrap, expect: readonly Expectation[], context: WrapContext): Wrap[] {
   const wraps: Wrap[] = [];
   for (const [role, entries] of Object.entries(words)) {
     const taken = new Set<NodeId>();
@@ -430,7 +430,7 @@ function checkAgreement(wraps: readonly Wrap[], { vocabulary, report }: WrapCont
 export function resolveAttackMeasures(
   expect: readonly Expectation[],
   wraps: readonly Wrap[],
-  words: WrapWords,
+  words: DecodedWrap,
   context: WrapContext,
 ): readonly Expectation[] {
   const { vocabulary, sections, report, notes } = context;
@@ -470,7 +470,7 @@ export function resolveAttackMeasures(
 }
 
 /** The words of a wrapping, everything written out. */
-export function wrapWordsOf(wraps: readonly Wrap[]): WrapWords {
+export function wrapWordsOf(wraps: readonly Wrap[]): DecodedWrap {
   const words: Record<string, EntryWords[]> = {};
   for (const { role, as, nodes, options, fromRound, holdsData } of wraps) {
     const whom = nodes.length === 0 ? { count: 0 } : { ids: nodes };

@@ -18,7 +18,7 @@ import type { Registry } from '../registry.ts';
 import { allNodes, reportUnknown, type ResolveContext } from '../resolve-context.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { youngerKey } from '../top-level-keys.ts';
-import { resolveMachines, type MachinesWords } from './machines.ts';
+import { resolveMachines, type DecodedMachines } from './machines.ts';
 
 const rulesMax = 64;
 const keptTimeoutsMax = 256;
@@ -67,7 +67,7 @@ export function resolvePlacing(
   const machinesKey = youngerKey('machines', registry);
   const carryKey = youngerKey('carry', registry);
   if (words[machinesKey] === undefined && words[carryKey] === undefined) return {};
-  const machines = resolveMachines((words[machinesKey] ?? []) as MachinesWords, machinesKey, context);
+  const machines = resolveMachines((words[machinesKey] ?? []) as DecodedMachines, machinesKey, context);
 
   const stated = timeoutPathsOf(context.sections, registry).filter((path) => isWritten(path.split('.')));
   const rules = ((words[carryKey] ?? []) as CarryWords).map((rule) => ({ keepTimeouts: stated, ...rule }));

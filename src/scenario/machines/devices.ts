@@ -125,7 +125,7 @@ export const devicesWords = (who: SelectorSchemas['who']) =>
     description: 'Memory, battery, heat and metered links of nodes. A later entry overrides an earlier one.',
   });
 
-export type DevicesWords = readonly (Partial<Settings> & {
+export type DecodedDevices = readonly (Partial<Settings> & {
   readonly nodes: SelectorWords;
   readonly profile?: keyof typeof profiles;
 })[];
@@ -181,7 +181,7 @@ function check({ speed, cooling, charge }: Partial<Settings>, path: KeyPath, { r
 }
 
 /** One group for each distinct model, in the order of their first nodes. An entry covers whole machines. */
-export function resolveDevices(words: DevicesWords, topKey: string, context: ResolveContext): readonly DeviceGroup[] {
+export function resolveDevices(words: DecodedDevices, topKey: string, context: ResolveContext): readonly DeviceGroup[] {
   const settings = new Map<NodeId, Settings>();
   for (const [index, { nodes, profile, ...given }] of words.entries()) {
     const path = [topKey, index, 'nodes'];
@@ -200,7 +200,7 @@ export function resolveDevices(words: DevicesWords, topKey: string, context: Res
 }
 
 /** Leaves out nodes that the scenario no longer has, as after shrinking. */
-export function devicesWordsOf(groups: readonly DeviceGroup[], all: readonly NodeId[]): DevicesWords {
+export function devicesWordsOf(groups: readonly DeviceGroup[], all: readonly NodeId[]): DecodedDevices {
   const existing = new Set(all);
   return groups.flatMap((group) => {
     const nodes = group.nodes.filter((node) => existing.has(node));

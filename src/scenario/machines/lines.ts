@@ -5,7 +5,7 @@
 import type { DefaultsInput } from '../../authoring/protocols/sections/section-defaults.ts';
 import type { Latency } from '../../faults/environment.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { EnvironmentWords } from '../environment.ts';
+import type { DecodedEnvironment } from '../environment.ts';
 import type { Registry } from '../registry.ts';
 import { reportUnknown, type ResolveContext } from '../resolve-context.ts';
 import type { ResolvedScenario } from '../resolved.ts';
@@ -27,7 +27,7 @@ export function usualLatencyUs(latency: Latency): Micros {
 
 /** Reads `network.keepTimeouts` and `network.assumeSlow`. */
 export function resolveLines(
-  { network = {} }: EnvironmentWords,
+  { network = {} }: DecodedEnvironment,
   context: ResolveContext,
   { isWritten, isDeployed }: Pick<DefaultsInput, 'isWritten' | 'isDeployed'>,
 ): Pick<ResolvedScenario, 'lines'> {

@@ -24,11 +24,11 @@ export const machinesWords = listOf(
     '{ worker: 0..3, tunnel-client: 0..3 }.',
 });
 
-export type MachinesWords = typeof machinesWords.Type;
+export type DecodedMachines = typeof machinesWords.Type;
 type ByRole = Readonly<Record<string, number | string>>;
 
 /** Each in id order, and all by their first nodes. */
-export function resolveMachines(words: MachinesWords, key: string, context: ResolveContext): MachineNodes[] {
+export function resolveMachines(words: DecodedMachines, key: string, context: ResolveContext): MachineNodes[] {
   const known = new Set(allNodes(context));
   const placed = new Set<NodeId>();
   const machines: MachineNodes[] = [];

@@ -84,9 +84,9 @@ export const radioWords = Schema.Struct({
     'A short-range radio: datagrams cross only the links between devices in range. With `machines` or `carry`, only phones are such devices. Simulator only.',
 });
 
-export type RadioWords = typeof radioWords.Type;
+export type DecodedRadio = typeof radioWords.Type;
 
-export function resolveRadio(words: RadioWords, report: (path: KeyPath, message: string) => void): RadioEnvironment {
+export function resolveRadio(words: DecodedRadio, report: (path: KeyPath, message: string) => void): RadioEnvironment {
   const { width, height, places, walk, battery, step, scanFor, restFor } = words;
   if (step < 1_000) report(['step'], 'must be at least 1ms');
   if (scanFor < step) report(['scanFor'], 'must be at least one step, or a device may never scan');
@@ -168,7 +168,7 @@ export function checkRadioUse(
 }
 
 /** A radio environment in the form that a scenario file has. */
-export function radioWordsOf({ walk, battery, link = {}, ...radio }: RadioEnvironment): RadioWords {
+export function radioWordsOf({ walk, battery, link = {}, ...radio }: RadioEnvironment): DecodedRadio {
   return {
     width: radio.widthMeters,
     height: radio.heightMeters,

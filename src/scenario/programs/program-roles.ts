@@ -9,7 +9,7 @@ import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { emptyPostgres, isEmptyPostgres } from '../../kernel/user-code/program-placeholders.ts';
 import type { ProgramOptions } from '../../programs/program.ts';
 import type { ResolvedScenario } from '../resolved.ts';
-import type { ProgramWords } from './program-words.ts';
+import type { DecodedProgram } from './program-words.ts';
 
 const mark = '?program=';
 
@@ -22,14 +22,14 @@ function inKeyOrder(_: string, value: unknown): unknown {
 }
 
 /** The path that identifies a role: its file, or its program with the options appended. */
-export function pathOfRole(words: string | ProgramWords): string {
+export function pathOfRole(words: string | DecodedProgram): string {
   if (typeof words === 'string') return words;
   const { program, ...options } = words;
   return program + mark + encodeURIComponent(JSON.stringify(options, inKeyOrder));
 }
 
 /** Splits a path from `pathOfRole` into the program and its options. */
-export function programAt(path: string): ProgramWords {
+export function programAt(path: string): DecodedProgram {
   const index = path.lastIndexOf(mark);
   const options = JSON.parse(decodeURIComponent(path.slice(index + mark.length))) as ProgramOptions;
   return { program: path.slice(0, index), ...options };
@@ -53,7 +53,7 @@ export function programNodesOf({ roles, nodes }: Pick<ResolvedScenario, 'roles' 
 
 /** The key `roles` as a scenario file has it. */
 export function roleWordsOf(roles: Readonly<Record<string, string>>): ValueMap {
-  const wordsAt = (path: string): ProgramWords =>
+  const wordsAt = (path: string): DecodedProgram =>
     isEmptyPostgres(fileOfRole(path)) ? { ...programAt(path), program: emptyPostgres } : programAt(path);
   const entries = Object.entries(roles).map(([name, path]) => [name, isProgramPath(path) ? wordsAt(path) : path]);
   return Object.fromEntries(entries) as ValueMap;

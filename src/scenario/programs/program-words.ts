@@ -79,7 +79,7 @@ export const programWords = Schema.Struct({
   ),
 });
 
-export type ProgramWords = typeof programWords.Type;
+export type DecodedProgram = typeof programWords.Type;
 
 /** The entries under `roles` that are no paths, by name. */
 function programsIn(root: SourceNode): (readonly [string, SourceNode])[] {
@@ -148,7 +148,7 @@ function wrongWithAlias(alias: string, target: string, roles: readonly string[])
   ];
 }
 
-function wrongWithPostgres(words: ProgramWords): SchemaProblem[] {
+function wrongWithPostgres(words: DecodedProgram): SchemaProblem[] {
   const message =
     'has no effect on PostgreSQL, which takes any user and password, and restarts by itself: leave it out';
   return Object.keys(words).flatMap((key) => (key === 'program' ? [] : [{ path: [key], message }]));
@@ -170,10 +170,11 @@ function wrongWithProgram(program: SourceNode, roles: readonly string[]): readon
   if (textProblems.length > 0) return textProblems;
   const decoded = decodeStrictly(programWords, plainValue(program));
   if (decoded.kind === 'refused') return decoded.problems;
-  const { properties, http, hostAliases = {} } = decoded.value as ProgramWords;
+  const { properties, http, hostAliases = {} } = decoded.value as DecodedProgram;
   const aliasProblems = Object.entries(hostAliases).flatMap(([alias, target]) => wrongWithAlias(alias, target, roles));
   if (aliasProblems.length > 0) return aliasProblems;
-  if (isPostgresFile((decoded.value as ProgramWords).program)) return wrongWithPostgres(decoded.value as ProgramWords);
+  if (isPostgresFile((decoded.value as DecodedProgram).program))
+    return wrongWithPostgres(decoded.value as DecodedProgram);
   if (properties !== undefined && !isModulePath(properties)) {
     return [{ path: ['properties'], message: 'expected the path of a module, such as ./checks.ts' }];
   }

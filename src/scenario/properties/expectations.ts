@@ -128,7 +128,7 @@ export function expectationWords(registry: Registry) {
 type Bounds = Readonly<Record<string, string>>;
 type MeasureWords = Readonly<Record<string, string | Bounds>>;
 type EndWords = Readonly<Record<string, string | Bounds | number>>;
-export type ExpectationWords = Readonly<Partial<Record<PropertyKind | 'breaks', string | MeasureWords>>> & {
+export type DecodedExpectation = Readonly<Partial<Record<PropertyKind | 'breaks', string | MeasureWords>>> & {
   readonly atEnd?: EndWords;
   readonly with?: ValueMap;
 };
@@ -141,7 +141,7 @@ export const progressKeys = ['sometimes', 'eventually', 'atEnd'] as const;
  * must happen too.
  */
 export function resolveExpectations(
-  words: readonly ExpectationWords[],
+  words: readonly DecodedExpectation[],
   context: ResolveContext,
   hasCalls = false,
 ): Expectation[] {
@@ -178,7 +178,7 @@ function exampleKind(
 }
 
 function resolveLine(
-  { with: options, ...words }: ExpectationWords,
+  { with: options, ...words }: DecodedExpectation,
   path: KeyPath,
   context: ResolveContext,
 ): Expectation[] {
@@ -197,7 +197,7 @@ function resolveLine(
   return [];
 }
 
-function resolveClaim(line: Omit<ExpectationWords, 'with'>, path: KeyPath, context: ResolveContext): Expectation[] {
+function resolveClaim(line: Omit<DecodedExpectation, 'with'>, path: KeyPath, context: ResolveContext): Expectation[] {
   const entries = Object.entries(line) as [PropertyKind | 'breaks', string | MeasureWords][];
   const [entry] = entries;
   if (entry === undefined || entries.length > 1) {
@@ -308,7 +308,7 @@ function resolveWithin(
 }
 
 /** The words of an expectation. */
-export function expectationWordsOf(expectation: Expectation): ExpectationWords {
+export function expectationWordsOf(expectation: Expectation): DecodedExpectation {
   if ('phrase' in expectation) {
     return { [expectation.kind]: expectation.phrase, ...(expectation.with && { with: expectation.with }) };
   }

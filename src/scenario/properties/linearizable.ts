@@ -38,7 +38,7 @@ const Mapping = Schema.Struct({
   initial: optional(Schema.Json, 'What a read returns before any write, and after a deletion.'),
 });
 
-export type LinearizableWords = typeof Mapping.Type;
+export type DecodedLinearizable = typeof Mapping.Type;
 
 export const linearizableWords = switchable(Mapping, { word: 'model' }).annotate({
   description: `The model by which \`always: linearizable\` judges the calls of operations: ${modelForm}.`,
@@ -92,7 +92,7 @@ export async function misfitOfModel(
 }
 
 /** The property. It can be started once `loadHistoryJudge` has ended. */
-export function linearizablePropertyOf(vocabulary: Registry, words: LinearizableWords = {}): Property {
+export function linearizablePropertyOf(vocabulary: Registry, words: DecodedLinearizable = {}): Property {
   const name = linearizablePhrase(vocabulary);
   let made: Property | undefined;
   const loaded = (): Property => (made ??= present(judge, 'the judge of calls').propertyOf(name, words, vocabulary));

@@ -14,7 +14,7 @@ import { parseNodeId } from '../../kernel/ids.ts';
 import { isModulePath, readTitle, roleTitleOf } from '../../kernel/user-code/modules.ts';
 import type { KeyPath } from '../problems.ts';
 import { pathOfRole } from '../programs/program-roles.ts';
-import type { ProgramWords } from '../programs/program-words.ts';
+import type { DecodedProgram } from '../programs/program-words.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { nodeAt, plainValue, type SourceEntry, type SourceNode } from '../text/source.ts';
@@ -34,7 +34,7 @@ const entriesOf = (node: SourceNode | undefined): ReadonlyMap<string, SourceEntr
 const textOf = (node: SourceNode | undefined): string => (node?.kind === 'scalar' ? String(node.value) : '');
 
 /** The settings of a role that is a program. Another version of such a role is a program with the same options. */
-const programIn = (node: SourceNode | undefined): ProgramWords | undefined =>
+const programIn = (node: SourceNode | undefined): DecodedProgram | undefined =>
   node?.kind === 'map' && node.entries.has('program')
     ? { ...(plainValue(node) as object), program: textOf(nodeAt(node, ['program'])) }
     : undefined;
@@ -213,7 +213,7 @@ export function wrongWithVersion(title: string, { roles, versions }: Registry): 
  * scenario gives the path of its copy of a module under `roles`.
  */
 export function codeFiles(
-  written: Readonly<Record<string, string | ProgramWords>>,
+  written: Readonly<Record<string, string | DecodedProgram>>,
   versions: readonly (readonly [title: string, path: string])[],
   sections: ResolvedScenario['sections'],
   registry: Registry,

@@ -23,9 +23,13 @@ export function wireTime(sizeBytes: number, bitsPerSecond: number): Micros {
 }
 
 /**
- * A wire is two numbers of an array: when it has sent all queued messages, and when it becomes idle. A node has two
- * wires.
+ * A wire is two neighbouring numbers of an array: when it has sent all queued messages, and when it has sent the blobs
+ * too, and so becomes idle. These are their offsets from the wire's index.
  */
+const messagesSentAt = 0;
+const idleAt = 1;
+
+/** The indexes of a node's two wires. */
 const egressOf = (node: number): number => 4 * node;
 const ingressOf = (node: number): number => 4 * node + 2;
 
@@ -38,7 +42,8 @@ export interface FrameDeparture {
 
 /**
  * Puts a frame on a wire, and returns when the wire has sent it. The wire can begin at `from`, and finishes no earlier
- * than `now`. `blobBytes` counts the blobs that this link has not carried before.
+ * than `now`. `blobBytes` counts the blobs that this link has not carried before. The parameters are positional,
+ * because this runs twice for every frame and must allocate nothing.
  */
 function transmit(
   wires: Float64Array,
@@ -50,17 +55,23 @@ function transmit(
   from: Micros,
 ): Micros {
   const messageUs = wireTime(messageBytes, bitsPerSecond);
-  const message = (wires[wire] = Math.max(now, Math.max(from, wires[wire]!) + messageUs));
-  const free = (wires[wire + 1] = Math.max(from, wires[wire + 1]!) + messageUs);
-  if (blobBytes === 0) return unboxed(message);
-  return unboxed(Math.max(message, (wires[wire + 1] = Math.max(now, free + wireTime(blobBytes, bitsPerSecond)))));
+  const messageSent = Math.max(now, Math.max(from, wires[wire + messagesSentAt]!) + messageUs);
+  wires[wire + messagesSentAt] = messageSent;
+  const blobsBegin = Math.max(from, wires[wire + idleAt]!) + messageUs;
+  if (blobBytes === 0) {
+    wires[wire + idleAt] = blobsBegin;
+    return unboxed(messageSent);
+  }
+  const blobsSent = Math.max(now, blobsBegin + wireTime(blobBytes, bitsPerSecond));
+  wires[wire + idleAt] = blobsSent;
+  return unboxed(Math.max(messageSent, blobsSent));
 }
 
 export class SimLinks {
   readonly #environment: NetworkEnvironment;
   readonly #chance: Chance;
   readonly #proxying: Proxying | undefined;
-  readonly #ways: MachineRoutes | undefined;
+  readonly #routes: MachineRoutes | undefined;
   readonly #wires: Float64Array;
   /** Pairs whose bandwidth a fault has narrowed, by `from>to`. */
   readonly #pairs = new Map<string, Float64Array>();
@@ -74,9 +85,9 @@ export class SimLinks {
     nodes: number,
     indexOf: (node: NodeId) => number,
     proxying?: Proxying,
-    ways?: MachineRoutes,
+    routes?: MachineRoutes,
   ) {
-    this.#ways = ways;
+    this.#routes = routes;
     this.#indexOf = indexOf;
     this.#proxying = proxying;
     this.#wires = new Float64Array(4 * nodes);
@@ -88,7 +99,7 @@ export class SimLinks {
   #regionOf(node: NodeId, index = this.#indexOf(node)): number {
     const known = this.#regions[index]!;
     if (known >= 0) return known;
-    const key = regionKey(this.#chance.standingRoot, this.#ways?.firstOf(node) ?? node);
+    const key = regionKey(this.#chance.standingRoot, this.#routes?.firstOf(node) ?? node);
     return (this.#regions[index] = regionOf(this.#environment.latency, key));
   }
 
@@ -97,7 +108,7 @@ export class SimLinks {
    * has them.
    */
   latency(key: DrawKey, from: NodeId, to: NodeId, sender?: number, receiver?: number): Micros {
-    if (this.#ways?.areTogether(from, to) === true) return 1;
+    if (this.#routes?.areTogether(from, to) === true) return 1;
     if (this.#proxying?.carries(from, to) !== true) {
       const { latency } = this.#environment;
       return latency.kind === 'regions'
@@ -114,7 +125,7 @@ export class SimLinks {
    */
   leave(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): FrameDeparture {
     const whole = this.leaveEgress(frame, blobBytes, now);
-    const message = unboxed(this.#wires[egressOf(frame.sender!)]!);
+    const message = unboxed(this.#wires[egressOf(frame.sender!) + messagesSentAt]!);
     // A pair with the bandwidth of the egress never makes a frame wait longer than the egress did.
     if (pairBitsPerSecond >= this.#environment.bandwidthBitsPerSecond) return { message, whole };
     const crossed = this.leavePair(frame, blobBytes, now, pairBitsPerSecond);
@@ -128,7 +139,7 @@ export class SimLinks {
     let pair = this.#pairs.get(name);
     if (pair === undefined) this.#pairs.set(name, (pair = new Float64Array(2)));
     const crossed = transmit(pair, 0, frame.sizeBytes - frame.blobBytes, blobBytes, pairBitsPerSecond, now, now);
-    return { message: unboxed(pair[0]!), whole: crossed };
+    return { message: unboxed(pair[messagesSentAt]!), whole: crossed };
   }
 
   leaveEgress({ sender, sizeBytes, blobBytes: named }: Frame, blobBytes: number, now: Micros): Micros {
@@ -145,7 +156,8 @@ export class SimLinks {
 
   /** How long a frame that arrives at a node now waits for those that its ingress is still receiving. */
   ingressWait(node: number, now: Micros): Micros {
-    return unboxed(Math.max(now, this.#wires[ingressOf(node)]!, this.#wires[ingressOf(node) + 1]!) - now);
+    const wire = ingressOf(node);
+    return unboxed(Math.max(now, this.#wires[wire + messagesSentAt]!, this.#wires[wire + idleAt]!) - now);
   }
 
   /** A process died: its send queue is discarded, which frees the wire. */
@@ -175,7 +187,7 @@ export class SimLinks {
 
   /** How long the busier wire of a node needs for what waits. */
   backlogOf(node: number, now: Micros): Micros {
-    return Math.max(this.ingressWait(node, now), this.#wires[egressOf(node) + 1]! - now);
+    return Math.max(this.ingressWait(node, now), this.#wires[egressOf(node) + idleAt]! - now);
   }
 
   save(): Value {

@@ -54,10 +54,10 @@ class Draws {
   }
 }
 
-type FaultWords = Record<string, unknown> & { readonly id: string };
+type DecodedFault = Record<string, unknown> & { readonly id: string };
 
 /** A fault that shows a symptom of a ticker within the first four seconds; several kinds of it. */
-function showing(symptom: Symptom, node: NodeId, id: string, draws: Draws): FaultWords {
+function showing(symptom: Symptom, node: NodeId, id: string, draws: Draws): DecodedFault {
   const at = `${draws.between(`${id} at`, 600, 2_400)}ms`;
   const who = { id: node };
   const long = `${draws.between(`${id} for`, 1_300, 1_900)}ms`;
@@ -73,7 +73,7 @@ function showing(symptom: Symptom, node: NodeId, id: string, draws: Draws): Faul
     };
   }
   const keeperOnly = { from: who, to: { keeper: 'all' } };
-  return draws.pick<FaultWords>(`${id} kind`, [
+  return draws.pick<DecodedFault>(`${id} kind`, [
     { id, at, for: long, pause: who },
     { id, at, for: long, gate: keeperOnly },
     { id, at, for: long, partition: [who, { keeper: 'all' }] },
@@ -81,12 +81,12 @@ function showing(symptom: Symptom, node: NodeId, id: string, draws: Draws): Faul
 }
 
 /** A fault on a ticker of no account; some strike by chance. */
-function idleFault(node: NodeId, id: string, draws: Draws): FaultWords {
+function idleFault(node: NodeId, id: string, draws: Draws): DecodedFault {
   const at = `${draws.between(`${id} at`, 200, 6_500)}ms`;
   const who = { id: node };
   const long = `${draws.between(`${id} for`, 100, 1_900)}ms`;
   const keeperOnly = { from: who, to: { keeper: 'all' } };
-  return draws.pick<FaultWords>(`${id} kind`, [
+  return draws.pick<DecodedFault>(`${id} kind`, [
     { id, at, kill: who, restart: long },
     { id, at, powerOff: who, restart: long },
     { id, at, for: long, pause: who },

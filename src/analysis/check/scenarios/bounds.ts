@@ -3,7 +3,7 @@ import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import type { CheckedNode } from '../../../checker/actors/system.ts';
 import { isObserver } from '../../../faults/selector-words.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { chaosKindsDefault, type ChaosWords } from '../../../scenario/chaos/words.ts';
+import { chaosKindsDefault, type DecodedChaos } from '../../../scenario/chaos/words.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 
 export const budgetNames = ['crashes', 'losses', 'duplications', 'firings', 'calls'] as const;
@@ -49,7 +49,7 @@ export interface FaultModel {
 
 export function faultModelOf(
   scenario: ResolvedScenario,
-  chaos: ChaosWords | undefined,
+  chaos: DecodedChaos | undefined,
   nodes: readonly CheckedNode[],
 ): FaultModel {
   const roles = [...new Set(nodes.map(({ role }) => role))];

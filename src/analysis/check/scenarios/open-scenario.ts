@@ -24,7 +24,7 @@ import { ed25519Node } from '../../../platform/ed25519.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { labelUserLogs } from '../../../platform/user-logs.ts';
-import { chaosWords, type ChaosWords } from '../../../scenario/chaos/words.ts';
+import { chaosWords, type DecodedChaos } from '../../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';
 import { loadScenario, type Loaded } from '../../../scenario/load.ts';
@@ -57,7 +57,7 @@ export interface OpenScenario {
   readonly request: ScenarioRequest;
   readonly loaded: LoadedScenario;
   readonly files: ReadonlyMap<string, Uint8Array>;
-  readonly chaos: ChaosWords | undefined;
+  readonly chaos: DecodedChaos | undefined;
   readonly faults: FaultModel;
   readonly properties: ScenarioProperties;
   /** The budgets of the command line. */

@@ -19,7 +19,7 @@ import { rankOf, type Moment, type Reason } from './moments.ts';
 import { goesToStore, listChanges, selectChanges, traceChanges } from './program-changes.ts';
 import { counterpartsOf } from './program-counterparts.ts';
 import type { FollowedPrograms } from './program-watch.ts';
-import { ProgramWords, type DeliverySources } from './program-words.ts';
+import { ActivityDescriber, type DeliverySources } from './program-words.ts';
 import { leavesOf, sketchOf } from './sketches.ts';
 
 export interface ProgramSources extends DeliverySources {
@@ -122,7 +122,12 @@ function findInterrupted({ programs: { activities }, impacts }: ProgramSources):
 }
 
 /** Adds the causes of `effects` to `chosen`. Causes within `mainDistanceMax` steps become main causes. */
-function addCauses(chosen: Chosen, effects: Iterable<Activity>, words: ProgramWords, mainDistanceMax: number): void {
+function addCauses(
+  chosen: Chosen,
+  effects: Iterable<Activity>,
+  words: ActivityDescriber,
+  mainDistanceMax: number,
+): void {
   const repeatCounts = new Map<string, number>();
   let nearest = [...effects];
   for (let distance = 1; distance <= distanceMax; distance += 1) {
@@ -225,7 +230,7 @@ function describeStep(
   stepActivities: readonly Activity[],
   chosen: Chosen,
   isRival: boolean,
-  words: ProgramWords,
+  words: ActivityDescriber,
 ): Moment {
   const { at, sequence, node } = stepActivities[0]!;
   const [reason = 'related'] = stepActivities
@@ -275,7 +280,7 @@ export function withProgramMoments(moments: readonly Moment[], sources: ProgramS
 
   // If the changes went to a store, they explain its data, and farther causes and overlapping requests only distract. A
   // finding about a history names its calls, so it does not even need the direct causes of its facts.
-  const words = new ProgramWords(sources, changes);
+  const words = new ActivityDescriber(sources, changes);
   const reachesStore = changes.some((change) => goesToStore(change, programs.written));
   if (reachesStore) addCauses(chosen, facts, words, finding.timeline === undefined ? 1 : 0);
   else addCauses(chosen, chosen.keys(), words, mainDistance);

@@ -59,7 +59,7 @@ function repeatKeyOf(change: DataChange): string {
 }
 
 /** The words for the activities of one story. */
-export class ProgramWords {
+export class ActivityDescriber {
   readonly #written: Writes;
   readonly #sources: DeliverySources;
   readonly #changes: readonly DataChange[];

@@ -34,10 +34,10 @@ function searchFunction(
   requireBetween('byzantine', byzantine, 1, countAttackersMax(workers));
   const counts = { workers, attackers: byzantine };
   const bindToDrawn = bindFunction(rule, { byzantine, options });
-  const result = searchRule({ ...counts, bindToDrawn, roundsInRow: roundsInRowMax, real: [] });
-  if (typeof result !== 'string') return summarizeSearch(result, { ...counts, title: 'the rule' });
+  const search = searchRule({ ...counts, bindToDrawn, roundsInRow: roundsInRowMax, real: [] });
+  if (search.ok) return summarizeSearch(search.result, { ...counts, title: 'the rule' });
   const remedy = 'If the rule needs a real model or its rows, give searchWorstCase a scenario that has the rule';
-  throw new Error(`searchWorstCase: for honest updates of 8 numbers, ${result}. ${remedy}.`);
+  throw new Error(`searchWorstCase: for honest updates of 8 numbers, ${search.reason}. ${remedy}.`);
 }
 
 interface Training {
@@ -81,8 +81,8 @@ function searchTraining(training: Training, rounds: RealRounds, readSeconds?: ()
     .filter(({ updates, result }) => updates.length > 2 * attackers && result.length === dimensions)
     .map(({ updates, past, applyAgain }) => ({ updates, past, apply: applyAgain }));
   const roundsInRow = Math.min(roundsInRowMax, Math.max(countRounds(scenario.sections, registry), real.length));
-  const result = searchRule({ workers, attackers, real, roundsInRow, readSeconds, bindToDrawn: bindRule(rule) });
-  return typeof result === 'string' ? result : summarizeSearch(result, { workers, attackers, title: titleOf(rule) });
+  const search = searchRule({ workers, attackers, real, roundsInRow, readSeconds, bindToDrawn: bindRule(rule) });
+  return search.ok ? summarizeSearch(search.result, { workers, attackers, title: titleOf(rule) }) : search.reason;
 }
 
 function watchTraining(scenario: ResolvedScenario, registry: Registry, attack: Wrap): RealRoundsWatch | string {

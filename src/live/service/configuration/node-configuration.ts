@@ -23,7 +23,7 @@ import {
   type Environment,
   type NodeFlags,
 } from './node-layers.ts';
-import { controlAddressOf, nodeSchema, type ControlAddress, type NodeWords } from './node-words.ts';
+import { controlAddressOf, nodeSchema, type ControlAddress, type NodeSettings } from './node-words.ts';
 import { proxySettingsOf } from './proxy-settings.ts';
 
 /** Paths are relative to the working folder. */
@@ -120,7 +120,7 @@ export async function readNodeConfiguration(request: NodeConfigurationRequest): 
   }
   const { root } = decoded;
   const report: Report = (path, message) => void problems.push({ message, ...placeOf(root, path) });
-  const configuration = configurationOf(decoded.value as NodeWords, hostname, report);
+  const configuration = configurationOf(decoded.value as NodeSettings, hostname, report);
   if (configuration === undefined || problems.length > 0) {
     return { kind: 'refused', problems: inOrderOfPlace(problems) };
   }
@@ -142,7 +142,7 @@ async function openFile(file: string): Promise<OpenedFile> {
 }
 
 /** Parses the settings; reports a problem and returns undefined if a required one is missing. */
-function configurationOf(words: NodeWords, hostname: string, report: Report): NodeConfiguration | undefined {
+function configurationOf(words: NodeSettings, hostname: string, report: Report): NodeConfiguration | undefined {
   const id = idOf(words, hostname, report);
   const { scenario = '', roster, metered } = words;
   // Only the roster shows whether the node needs a scenario.
@@ -204,7 +204,7 @@ export const noScenario: Problem = {
 };
 
 /** The id of this node. */
-function idOf({ id, role, index }: NodeWords, hostname: string, report: Report): NodeId | undefined {
+function idOf({ id, role, index }: NodeSettings, hostname: string, report: Report): NodeId | undefined {
   if (id !== undefined && (role !== undefined || index !== undefined)) {
     report(['id'], 'conflicts with role and index: give either id, or role and index');
     return undefined;

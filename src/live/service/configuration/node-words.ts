@@ -79,7 +79,7 @@ const fields = {
 } satisfies Readonly<Record<NodeKeyName, Schema.Top>>;
 
 export const nodeSchema = Schema.Struct(fields);
-export type NodeWords = (typeof nodeSchema)['Type'];
+export type NodeSettings = (typeof nodeSchema)['Type'];
 
 /** The configuration as written in a file, where quantities have units. */
-export type WrittenNodeWords = (typeof nodeSchema)['Encoded'];
+export type WrittenNodeSettings = (typeof nodeSchema)['Encoded'];

@@ -3,7 +3,7 @@ import type { KeyPath, Problem } from '../../../scenario/problems.ts';
 import { isOnionAddress } from '../../node/address-form.ts';
 import { isLoopback } from '../../node/control/loopback.ts';
 import { InvalidProxy, parseProxy, type Proxy } from '../../node/proxy/proxy.ts';
-import type { NodeWords } from './node-words.ts';
+import type { NodeSettings } from './node-words.ts';
 import { readSecret } from './secret-file.ts';
 
 export interface ProxySettings {
@@ -26,7 +26,7 @@ function parsed(text: string, report: (message: string) => void): Proxy | undefi
  * Reads a node's proxy settings, which are empty if it has no proxy. A node with a proxy may listen only on loopback,
  * for an onion service.
  */
-export function proxySettingsOf(words: NodeWords, report: (path: KeyPath, message: string) => void): ProxySettings {
+export function proxySettingsOf(words: NodeSettings, report: (path: KeyPath, message: string) => void): ProxySettings {
   const { proxy: text, proxyFile, listen = ['/ip4/127.0.0.1/tcp/4001'], announce = [], bootstrap = [] } = words;
   if (text === undefined && proxyFile === undefined) {
     if (bootstrap.some(isOnionAddress)) {

@@ -34,8 +34,8 @@ export function startMember(network: LiveNetwork, options: TransportOptions, par
     routes.carrierOver(options.id) === undefined && (membership !== undefined || usesLinks(network, options.id));
   const startLinks = async (events: TransportOptions['events']): Promise<Transport> => {
     // That module loads a part of libp2p, which a passenger does not need.
-    const { directOptionsOf } = await import('../machine/direct-peers.ts');
-    return startDirect({ ...directOptionsOf(network, options), events });
+    const { limitDirectConnections } = await import('../machine/direct-connections.ts');
+    return startDirect({ ...limitDirectConnections(network, options), events });
   };
   const observeSockets = (): void => {
     const hosted = [...(links?.machines.keys() ?? [])].flatMap((first) => routes.machineOf(first));

@@ -55,6 +55,11 @@ export interface SearchResult {
   readonly trialsWanted: number;
 }
 
+/** The result of a search, or why the rule cannot be searched. */
+type SearchOutcome =
+  | { readonly ok: true; readonly result: SearchResult }
+  | { readonly ok: false; readonly reason: string };
+
 /**
  * The trials of each step. A real round costs far more than a drawn round, so its search starts from the plans of the
  * drawn rounds.
@@ -242,11 +247,11 @@ function hasMemory(rule: SearchedRule, canDraw: boolean): boolean {
   return dependsOnPast(new AttackedRounds(given, attackers), new AttackedRounds([alone], attackers));
 }
 
-/** Searches a rule. The result is a text if the rule fails for honest drawn updates, and there is no real round. */
-export function searchRule(rule: SearchedRule): SearchResult | string {
+/** Searches a rule. It cannot be searched if it fails for honest drawn updates, and there is no real round. */
+export function searchRule(rule: SearchedRule): SearchOutcome {
   const probe = drawAttackedRounds(rule, { shape: 'cloud', rounds: 1, tightness: 1 });
   const whyNotDrawn = playOnce(probe, makeHonestPlan(rule.attackers)).failure;
-  if (whyNotDrawn !== undefined && rule.real.length === 0) return whyNotDrawn;
+  if (whyNotDrawn !== undefined && rule.real.length === 0) return { ok: false, reason: whyNotDrawn };
 
   const remembers = hasMemory(rule, whyNotDrawn === undefined);
   const small = whyNotDrawn === undefined ? searchDrawn(rule, remembers ? rule.roundsInRow : 1) : undefined;
@@ -267,7 +272,7 @@ export function searchRule(rule: SearchedRule): SearchResult | string {
   const aimed =
     kappa > findSoundKappaMax(worst.rounds) ? findMostHarmfulPlan(real ?? sweepWithWorst, seeds) : undefined;
   const failed = all.flatMap(({ searcher }) => searcher.failed ?? []).at(-1);
-  return {
+  const result: SearchResult = {
     boundedBy,
     kappa,
     drawnKappa: findHighest(drawn.flatMap(({ found }) => found))?.kappa,
@@ -280,4 +285,5 @@ export function searchRule(rule: SearchedRule): SearchResult | string {
     trials: all.reduce((sum, { effort }) => sum + effort.granted, 0),
     trialsWanted: all.reduce((sum, { effort }) => sum + effort.wanted, 0),
   };
+  return { ok: true, result };
 }

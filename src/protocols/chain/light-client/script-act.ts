@@ -6,12 +6,12 @@ import { publicKeyOf, secretOf, trustIn } from '../acts.ts';
 import { digestOf } from '../ledger/blocks.ts';
 import { councilBytes, possessionBytes, type Action, type CouncilOrder } from '../ledger/transactions.ts';
 import type { Digest } from '../simplex/votes.ts';
-import type { ActionWords } from './script-words.ts';
+import type { ScriptAction } from './script-words.ts';
 import { placeOrder, type Ordered, type Purse } from './wallet-acts.ts';
 
 /** `ids` has the transaction of each label that the words use. */
 type Input = Ordered & {
-  readonly words: ActionWords;
+  readonly words: ScriptAction;
   readonly ids: { readonly [label: string]: Digest };
   readonly councilNonce: number;
 };
@@ -19,7 +19,7 @@ type Input = Ordered & {
 const accountOf = (vault: ActContext, name: string): string => publicKeyOf(vault, 'ed25519', name, 'account');
 const digestOfWord = (word: string): Digest => digestOf('script', word);
 
-function motionOf({ title, changes }: NonNullable<ActionWords['propose']>) {
+function motionOf({ title, changes }: NonNullable<ScriptAction['propose']>) {
   return {
     title,
     changes: Object.keys(changes)
@@ -31,7 +31,7 @@ function motionOf({ title, changes }: NonNullable<ActionWords['propose']>) {
 function councilAction(
   vault: ActContext,
   { ids, councilNonce }: Input,
-  words: NonNullable<ActionWords['council']>,
+  words: NonNullable<ScriptAction['council']>,
 ): Action {
   const { signers, nonce = councilNonce, cancel, schedule, replace, pause, resume } = words;
   let order: CouncilOrder;

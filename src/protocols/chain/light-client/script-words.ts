@@ -127,7 +127,7 @@ export const StepSchema = Schema.Struct({
 });
 
 export type ScriptStep = typeof StepSchema.Type;
-export type ActionWords = ScriptStep['do'];
+export type ScriptAction = ScriptStep['do'];
 type Path = readonly string[];
 type Makes = 'proposal' | 'job' | 'step';
 

@@ -14,7 +14,7 @@ import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
 import { modelColumnsOf } from '../../../ml/data/table/earlier-model.ts';
 import { isHeldByTrainer } from '../../../ml/data/trainer-dataset.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
-import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
+import { ownOptionsOf, requireFittingWords, type ReadingOptions, type WrittenData } from '../../data-sets/words.ts';
 import { describeConsentFeature } from './consent-features.ts';
 import { describePersonFeature, refuseDividedPersons } from './data-persons.ts';
 import { fitToEarlier, type EarlierFit } from './earlier-fit.ts';
@@ -44,7 +44,7 @@ export interface DataOptions {
 }
 
 /** Names of the files of the data set. */
-export const dataFiles = (raw: ReadingWords & Pick<RawDataOptions, 'model'>): readonly string[] =>
+export const dataFiles = (raw: ReadingOptions & Pick<RawDataOptions, 'model'>): readonly string[] =>
   raw.model === 'bowl' ? [] : (findDataset(raw.dataset, ownOptionsOf(raw))?.files ?? []);
 
 /** The scenario's options, with the columns of the model of `start` or `resume`. */

@@ -16,7 +16,7 @@ import { quoted } from '../../../ml/data/table/values.ts';
 import { makeUpTexts } from '../../../ml/data/texts.ts';
 import { trainerDatasetName } from '../../../ml/data/trainer-dataset.ts';
 import { streamOf } from '../../../ml/streams.ts';
-import { datasetWord, FilePath, imageSideMax, type ReadingWords } from '../../data-sets/words.ts';
+import { datasetWord, FilePath, imageSideMax, type ReadingOptions } from '../../data-sets/words.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string) =>
   Schema.optionalKey(word).annotateKey({ description });
@@ -94,7 +94,7 @@ export const siteOptionFields = {
   sites: optional(SiteDataShape, 'With dataset: sites, each worker reads only its own data, which have this shape.'),
 } as const;
 
-export type RawSiteOptions = ReadingWords & { readonly sites?: SiteDataShape; readonly model: unknown };
+export type RawSiteOptions = ReadingOptions & { readonly sites?: SiteDataShape; readonly model: unknown };
 
 /** The quadratic model replaces the data of sites, as it does any data. */
 export const hasSites = ({ dataset, model }: Pick<RawSiteOptions, 'dataset' | 'model'>): boolean =>

@@ -11,10 +11,10 @@ import { holdingOf } from '../../../ml/data/persons/person-names.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
 import { ListedDataset, splitTrainerDataset, type TrainerSplit } from '../../../ml/data/trainer-dataset.ts';
 import { detach } from '../../../ml/training/attachments.ts';
-import { ownOptionsOf, requireFittingWords, type ReadingWords } from '../../data-sets/words.ts';
+import { ownOptionsOf, requireFittingWords, type ReadingOptions } from '../../data-sets/words.ts';
 import { defined } from '../round-commit/carried.ts';
 
-type RawOptions = ReadingWords & {
+type RawOptions = ReadingOptions & {
   readonly trainer?: string;
   readonly privacy?: unknown;
   readonly consent?: unknown;

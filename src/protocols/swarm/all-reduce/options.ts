@@ -59,7 +59,7 @@ export const allReduceWords = {
   ),
 } as const;
 
-export type AllReduceWords = Schema.Struct.Type<typeof allReduceWords>;
+export type DecodedAllReduce = Schema.Struct.Type<typeof allReduceWords>;
 
 /** The settings of an all-reduce. All members of a group must have the same ones. */
 export type AllReduceSettings = {
@@ -88,7 +88,7 @@ export function refusalOfGroup(rule: AggregationRule, members: number): string |
 
 /** `peers` is the size of the largest group that can form. Throws `SectionRefused`. */
 export function allReduceSettingsOf(
-  words: AllReduceWords,
+  words: DecodedAllReduce,
   { compression, length, peers }: Pick<AllReduceSettings, 'compression' | 'length'> & { readonly peers: number },
 ): AllReduceSettings {
   const members = Math.min(peers, membersMax);

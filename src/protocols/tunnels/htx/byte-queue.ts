@@ -20,7 +20,7 @@ export function joined(chunks: readonly Uint8Array[]): Uint8Array {
 }
 
 /** Returns the queue with `bytes` appended. The queue shares `bytes`, which must not change afterwards. */
-export function pushed(queue: ByteQueue, bytes: Uint8Array): ByteQueue {
+export function append(queue: ByteQueue, bytes: Uint8Array): ByteQueue {
   if (bytes.length === 0) return queue;
   let kept = queue.chunks.length;
   for (let tail = bytes.length; kept > 0 && queue.chunks[kept - 1]!.length <= 2 * tail; kept -= 1) {
@@ -33,7 +33,7 @@ export function pushed(queue: ByteQueue, bytes: Uint8Array): ByteQueue {
 }
 
 /** The first `count` bytes, or all if there are fewer. */
-export function front({ chunks }: ByteQueue, count: number): Uint8Array {
+export function peek({ chunks }: ByteQueue, count: number): Uint8Array {
   const parts: Uint8Array[] = [];
   for (let index = 0, rest = count; rest > 0 && index < chunks.length; index += 1) {
     parts.push(chunks[index]!.subarray(0, rest));
@@ -43,7 +43,7 @@ export function front({ chunks }: ByteQueue, count: number): Uint8Array {
 }
 
 /** Returns the queue without its first `count` bytes. */
-export function dropped({ chunks, length }: ByteQueue, count: number): ByteQueue {
+export function skip({ chunks, length }: ByteQueue, count: number): ByteQueue {
   if (count >= length) return emptyQueue;
   let index = 0;
   let rest = count;

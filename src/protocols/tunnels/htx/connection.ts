@@ -4,7 +4,7 @@ import { isFinished, split, type Handshake, type KeyPair } from '../../../crypto
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { dropped, emptyQueue, front, pushed, type ByteQueue } from './byte-queue.ts';
+import { append, emptyQueue, peek, skip, type ByteQueue } from './byte-queue.ts';
 import { beginHandshake, nextMessageBytes, readHandshake, writeHandshake, type Limits } from './handshake.ts';
 import { firstKeys } from './key-schedule.ts';
 import {
@@ -121,15 +121,15 @@ function establishConnection(
 
 function shakeHands(surroundings: Surroundings, connection: Handshaking, bytes: Uint8Array): HtxStep {
   const { primitives, random } = surroundings;
-  const unread = pushed(connection.unread, bytes);
+  const unread = append(connection.unread, bytes);
   const length = nextMessageBytes(connection.handshake);
   if (unread.length < length) return waiting({ ...connection, unread });
-  const { state, limits } = readHandshake(primitives, connection.handshake, front(unread, length));
+  const { state, limits } = readHandshake(primitives, connection.handshake, peek(unread, length));
   const answer = isFinished(state)
     ? { state, bytes: noBytes }
     : writeHandshake(primitives, state, connection.settings, random);
   const next = { ...connection, handshake: answer.state, unread: emptyQueue };
-  const rest = front(dropped(unread, length), unread.length);
+  const rest = peek(skip(unread, length), unread.length);
   if (limits === null) {
     // The client cannot have written the third message before it has read the second.
     if (rest.length > 0) throw new Violation('handshakeFailed');

@@ -7,7 +7,7 @@
  *   eight-types  u24 all that follows · LEB128 stream · u8 type
  */
 import { tagBytes } from '../../../crypto/primitives.ts';
-import { dropped, front, type ByteQueue } from './byte-queue.ts';
+import { peek, skip, type ByteQueue } from './byte-queue.ts';
 import { leb128, leb128At, quicVarint, quicVarintAt, unsigned, unsignedAt } from './fields.ts';
 import { profiles, Violation, type ProfileName, type WireType } from './profiles.ts';
 
@@ -76,7 +76,7 @@ export function takeFrame(
   queue: ByteQueue,
   payloadBytesMax: number,
 ): { readonly frame: SealedFrame; readonly rest: ByteQueue } | undefined {
-  const start = front(queue, headerBytesMax);
+  const start = peek(queue, headerBytesMax);
   const header = start.length > lengthBytes ? layouts[profile].read(start) : undefined;
   if (header === undefined) return undefined;
   const { code, stream, end } = header;
@@ -87,9 +87,9 @@ export function takeFrame(
   if (type === undefined) throw new Violation('unknownFrameType');
   const frameBytes = end + payloadBytes + tagBytes;
   if (queue.length < frameBytes) return undefined;
-  const bytes = front(queue, frameBytes);
+  const bytes = peek(queue, frameBytes);
   return {
     frame: { type, stream, header: bytes.subarray(0, end), body: bytes.subarray(end) },
-    rest: dropped(queue, frameBytes),
+    rest: skip(queue, frameBytes),
   };
 }

@@ -2,7 +2,7 @@
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { joined, pushed, type ByteQueue } from './byte-queue.ts';
+import { append, joined, type ByteQueue } from './byte-queue.ts';
 import { unsigned, unsignedAt } from './fields.ts';
 import { dataPrefixBytes, pingBytes, signalBytesMax, type HtxFrame } from './frames.ts';
 import { takeFrame } from './framing.ts';
@@ -106,7 +106,7 @@ class Turn {
   #receive(bytes: Uint8Array): void {
     const connection = this.#connection;
     const payloadBytesMax = Math.max(connection.settings.frameDataBytesMax + dataPrefixBytes, signalBytesMax);
-    connection.unread = pushed(connection.unread, bytes);
+    connection.unread = append(connection.unread, bytes);
     while (!this.#isClosed) {
       const taken = takeFrame(connection.profile, connection.unread, payloadBytesMax);
       if (taken === undefined) return;

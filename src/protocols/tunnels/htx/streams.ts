@@ -1,5 +1,5 @@
 /** Streams and flow control: which frames an end may send, and which it must refuse. Nothing here knows of keys. */
-import { dropped, emptyQueue, front, pushed, type ByteQueue } from './byte-queue.ts';
+import { append, emptyQueue, peek, skip, type ByteQueue } from './byte-queue.ts';
 import type { HtxFrame } from './frames.ts';
 import type { Limits } from './handshake.ts';
 import { profiles, Violation, windowBytesMax, type HtxSettings, type ProfileName } from './profiles.ts';
@@ -125,7 +125,7 @@ export class Multiplexer {
     if (id > profiles[profile].streamIdMax || !this.#openUpTo(id, 'ownNext', peer.streamsMax)) return 'tooManyStreams';
     const stream = this.#find(id);
     if (stream?.sending !== 'open') return 'streamClosed';
-    stream.queue = pushed(stream.queue, bytes);
+    stream.queue = append(stream.queue, bytes);
     if (fin) stream.sending = 'ending';
     return null;
   }
@@ -196,12 +196,12 @@ export class Multiplexer {
 
   #dataOf(stream: Draft<Stream>): HtxFrame {
     const { profile, settings, peer } = this.#terms;
-    const bytes = front(
+    const bytes = peek(
       stream.queue,
       Math.min(stream.credit, this.#state.credit, settings.frameDataBytesMax, peer.frameDataBytesMax),
     );
     const offset = profile === '1.2' ? stream.sentBytes : null;
-    stream.queue = dropped(stream.queue, bytes.length);
+    stream.queue = skip(stream.queue, bytes.length);
     stream.sentBytes += bytes.length;
     stream.credit -= bytes.length;
     this.#state.credit -= bytes.length;

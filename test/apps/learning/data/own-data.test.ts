@@ -5,10 +5,10 @@ import { DatasetRefused, selectSamples } from '../../../../src/ml/data/dataset.t
 import { findDataset } from '../../../../src/ml/data/datasets.ts';
 import { samplesOfShares } from '../../../../src/ml/data/partitions.ts';
 import { gunzipData } from '../../../../src/platform/gunzip.ts';
-import type { ReadingWords } from '../../../../src/protocols/data-sets/words.ts';
+import type { ReadingOptions } from '../../../../src/protocols/data-sets/words.ts';
 import { fixture, folderWith, range, read, valuesOf, type Read } from './own-data.ts';
 
-type Words = Partial<ReadingWords>;
+type Words = Partial<ReadingOptions>;
 /** All samples in their order, unscaled: the data are their own test data. */
 const whole = (dataset: string, words: Words = {}): Promise<Read> =>
   read({ dataset, testData: dataset, features: 'raw', ...words });

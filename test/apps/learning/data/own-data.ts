@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { decodeDataset, encodeDataset, type Dataset } from '../../../../src/ml/data/dataset.ts';
 import { gunzipData } from '../../../../src/platform/gunzip.ts';
-import type { ReadingWords } from '../../../../src/protocols/data-sets/words.ts';
+import type { ReadingOptions } from '../../../../src/protocols/data-sets/words.ts';
 import {
   dataFiles,
   loadTrainAndTest,
@@ -31,7 +31,7 @@ export interface Read extends LoadedParts {
 }
 
 /** Both sets as they come out of their blobs. */
-export async function read(said: ReadingWords & { readonly start?: string }, beside = fixtures): Promise<Read> {
+export async function read(said: ReadingOptions & { readonly start?: string }, beside = fixtures): Promise<Read> {
   const words = { partition: 'iid', alpha: 1, gamma: 1, seed: 1, model: 'mlp', ...said } as const;
   const { files, problems, notes } = await readNamedFiles(
     [...dataFiles(words), ...(said.start === undefined ? [] : [said.start])],

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import type { PrepareInput } from '../../../../src/authoring/protocols/define.ts';
-import { requireFittingWords, tableAdvice, type ReadingWords } from '../../../../src/protocols/data-sets/words.ts';
+import { requireFittingWords, tableAdvice, type ReadingOptions } from '../../../../src/protocols/data-sets/words.ts';
 import { dataFiles, prepareData } from '../../../../src/protocols/learning/training/data.ts';
 
-it.each<[ReadingWords, string[]]>([
+it.each<[ReadingOptions, string[]]>([
   [
     { dataset: 'numpy:x.npy', label: 'y.npy', testData: 'u.npy', testLabel: 'v.npy' },
     ['x.npy', 'u.npy', 'y.npy', 'v.npy'],
@@ -14,7 +14,7 @@ it.each<[ReadingWords, string[]]>([
   expect(dataFiles({ ...words, model: 'mlp' })).toEqual(files);
 });
 
-it.each<[ReadingWords, string]>([
+it.each<[ReadingOptions, string]>([
   [{ dataset: 'digits', partition: 'files' }, 'needs data of your own'],
   [{ dataset: 'csv:a', partition: 'column' }, 'needs training.partitionBy'],
   [{ dataset: 'csv:a', label: ['a', 'b'] }, 'a sample has one class'],

@@ -7,7 +7,7 @@ import { primitivesPure } from '../../../../src/crypto/primitives-pure.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
 import { concatBytes, fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
-import { dropped, emptyQueue, front, pushed } from '../../../../src/protocols/tunnels/htx/byte-queue.ts';
+import { append, emptyQueue, peek, skip } from '../../../../src/protocols/tunnels/htx/byte-queue.ts';
 import { leb128, leb128At, quicVarint, quicVarintAt } from '../../../../src/protocols/tunnels/htx/fields.ts';
 import { frameOf, hasFrame, payloadOf, type HtxFrame } from '../../../../src/protocols/tunnels/htx/frames.ts';
 import { headerOf, takeFrame } from '../../../../src/protocols/tunnels/htx/framing.ts';
@@ -49,7 +49,7 @@ describe.each([
     const output: Uint8Array[] = [];
     seal(sealing, senderOf(client, 0), frame, output);
     expect(toHex(concatBytes(...output))).toBe(wire);
-    const taken = takeFrame('1.2', pushed(emptyQueue, fromHex(wire)), 100)!;
+    const taken = takeFrame('1.2', append(emptyQueue, fromHex(wire)), 100)!;
     expect(open(sealing, receiverOf(client, 0), taken.frame).frames).toEqual([frame]);
   });
 });
@@ -150,7 +150,7 @@ describe.each(profileNames)('%s', (profile) => {
         const found: HtxFrame[] = [];
         let { receiver, unread } = server.open;
         for (let at = 0, index = 0; at < wire.length; index += 1) {
-          unread = pushed(unread, wire.subarray(at, (at += sizes[index % sizes.length]!)));
+          unread = append(unread, wire.subarray(at, (at += sizes[index % sizes.length]!)));
           for (
             let taken = takeFrame(profile, unread, 400);
             taken !== undefined;
@@ -193,11 +193,11 @@ test('a queue gives back its bytes, and has few chunks', () => {
     fc.property(fc.array(fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.nat(30)), { size: 'medium' }), (steps) => {
       let [queue, model]: [typeof emptyQueue, Uint8Array] = [emptyQueue, new Uint8Array(0)];
       for (const step of steps) {
-        queue = typeof step === 'number' ? dropped(queue, step) : pushed(queue, step);
+        queue = typeof step === 'number' ? skip(queue, step) : append(queue, step);
         model = typeof step === 'number' ? model.subarray(step) : concatBytes(model, step);
         if (queue.length !== model.length || queue.chunks.length > Math.log2(queue.length + 1) + 2) return false;
       }
-      return toHex(front(queue, Infinity)) === toHex(model);
+      return toHex(peek(queue, Infinity)) === toHex(model);
     }),
   );
 });

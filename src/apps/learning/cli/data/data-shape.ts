@@ -7,7 +7,7 @@ import { ownName } from '../../../../ml/data/own-options.ts';
 import { exactKey } from '../../../../ml/data/table/category-names.ts';
 import type { FeatureReading, TableReading } from '../../../../ml/data/table/reading.ts';
 import { isMissing } from '../../../../ml/data/table/values.ts';
-import type { ReadingWords } from '../../../../protocols/data-sets/words.ts';
+import type { ReadingOptions } from '../../../../protocols/data-sets/words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
@@ -78,7 +78,7 @@ function columnWords(
 
 function inputWords(
   { columns, features, shape, kind, outputs }: Encoding,
-  words: ReadingWords,
+  words: ReadingOptions,
   { reading, split }: Read,
 ): object {
   const { dataset } = words;
@@ -126,7 +126,7 @@ function yamlLines(words: object): string[] {
 }
 
 /** Prints a draft of the section `training` for sites whose data look like these. Throws `CommandRefused`. */
-export function showShape(words: ReadingWords, read: Read, asJson: boolean, terminal: Terminal): number {
+export function showShape(words: ReadingOptions, read: Read, asJson: boolean, terminal: Terminal): number {
   const { encoding, split, notes } = read;
   if (encoding === undefined) throw new CommandRefused('--sites describes data of your own: name a file or folder');
   const { decimal, missing, inputs, channels, ignore, label } = words;

@@ -30,7 +30,7 @@ import {
   ownOptionsOf,
   requireFittingWords,
   tableAdvice,
-  type ReadingWords,
+  type ReadingOptions,
 } from '../../../../protocols/data-sets/words.ts';
 import { readNamedFiles, type DataPlaces } from '../../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
@@ -252,7 +252,7 @@ interface Loading {
   readonly site?: FoundFile | undefined;
 }
 
-async function load(words: ReadingWords, { seed, places, site }: Loading): Promise<Shown> {
+async function load(words: ReadingOptions, { seed, places, site }: Loading): Promise<Shown> {
   const name = site === undefined ? words.dataset : words.dataset.replace(/^parquet:/u, 'csv:');
   const dataset = datasetNamed(name, {
     ...ownOptionsOf(words),

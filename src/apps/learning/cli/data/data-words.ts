@@ -7,7 +7,7 @@ import { dirname, join, relative, resolve, sep } from 'node:path';
 import { datasets } from '../../../../ml/data/datasets.ts';
 import { fileEndings, isArrayFile, ownFormats, ownName, type OwnFormat } from '../../../../ml/data/own-options.ts';
 import { namesJson } from '../../../../ml/data/table/table-file.ts';
-import { imageSideMax, type ReadingWords } from '../../../../protocols/data-sets/words.ts';
+import { imageSideMax, type ReadingOptions } from '../../../../protocols/data-sets/words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { beginsAsParquet, findJsonTables } from '../../data/folder-listing.ts';
 import { readDeclarations } from '../consent-flags.ts';
@@ -17,12 +17,12 @@ import type { DataShowFlags } from './flags.ts';
 export function dataWordsOf(
   given: string,
   flags: Omit<DataShowFlags, 'alpha' | 'gamma' | 'seed'>,
-): { readonly words: ReadingWords; readonly folder: string } {
+): { readonly words: ReadingOptions; readonly folder: string } {
   const { imageSize, label: labels, ignore, categories, verbatim = [], sites: _, ...rest } = flags;
   const { meansYes, meansNo, ignoreColumn, ...same } = rest;
   const consentColumns = readDeclarations({ meansYes, meansNo, ignoreColumn });
   const label = flags.predict === 'numbers' ? labels : labels?.slice(-1);
-  const words: ReadingWords = {
+  const words: ReadingOptions = {
     ...same,
     dataset: given,
     ...(label && { label }),

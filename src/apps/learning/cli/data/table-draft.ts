@@ -5,7 +5,7 @@ import { assignFileRoles } from '../../../../ml/data/sites/file-roles.ts';
 import { wordsOf } from '../../../../ml/data/split-names.ts';
 import type { TableReading } from '../../../../ml/data/table/reading.ts';
 import { isTypedTable } from '../../../../ml/data/table/typed-table.ts';
-import type { ReadingWords } from '../../../../protocols/data-sets/words.ts';
+import type { ReadingOptions } from '../../../../protocols/data-sets/words.ts';
 import type { FoundFile } from '../../../../scenario/services.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { readGivenTables } from './given-tables.ts';
@@ -47,11 +47,11 @@ interface Loaded {
  * kept.
  */
 export async function loadDraft<Read extends Loaded>(
-  given: ReadingWords,
-  load: (words: ReadingWords) => Promise<Read>,
-): Promise<{ readonly words: ReadingWords; readonly read: Read }> {
+  given: ReadingOptions,
+  load: (words: ReadingOptions) => Promise<Read>,
+): Promise<{ readonly words: ReadingOptions; readonly read: Read }> {
   const mayFill = given.missing === undefined && given.features !== 'tokens' && given.text === undefined;
-  const filling: ReadingWords = mayFill ? { ...given, missing: 'fill' } : given;
+  const filling: ReadingOptions = mayFill ? { ...given, missing: 'fill' } : given;
   const whole = await load(filling);
 
   const features = whole.reading!.features.map(({ column }) => column);
