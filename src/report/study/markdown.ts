@@ -2,7 +2,10 @@
 import { seedsText } from '../../analysis/study/seeds.ts';
 import { failureText, listCaveats, verdictsText, type StudySummary } from '../../analysis/study/summary.ts';
 import type { PageChart } from '../figure.ts';
-import { readerTables, type ReaderTable } from './tables.ts';
+import { measureTitle, readerTables, type ReaderTable } from './tables.ts';
+
+/** A longer table is easier to read in a spreadsheet than on a page. */
+const tableFiguresMax = 80;
 
 /** The text of a study's page. Charts are the files NAME.svg beside it. */
 export function studyMarkdown(summary: StudySummary, charts: readonly PageChart[], command: string): string {
@@ -12,7 +15,12 @@ export function studyMarkdown(summary: StudySummary, charts: readonly PageChart[
     picture(name, title),
     escapeMarkdown(caption),
   ]);
-  const tables = readerTables(summary).flatMap((table) => [
+  const charted = new Set(plan.charts.flatMap(({ x, y, colour }) => [x, y, colour]));
+  const { shown = [], omitted = [] } = Object.groupBy(readerTables(summary), ({ repeatsCsv, estimates }) => {
+    const isOfChart = estimates.some(({ measure }) => charted.has(measure.column));
+    return repeatsCsv !== true || (isOfChart && estimates.length <= tableFiguresMax) ? 'shown' : 'omitted';
+  });
+  const tables = shown.flatMap((table) => [
     `## ${escapeMarkdown(table.title)}`,
     ...(table.lead === undefined ? [] : [escapeMarkdown(table.lead)]),
     markdownTable(table),
@@ -27,10 +35,19 @@ export function studyMarkdown(summary: StudySummary, charts: readonly PageChart[
     ...figures,
     ...(notes.length === 0 ? [] : ['## Caveats', notes.map((note) => `- ${escapeMarkdown(note)}`).join('\n')]),
     ...tables,
+    ...(omitted.length === 0 ? [] : ['## Further figures', describeOmitted(omitted)]),
     '## Make it again',
     `\`\`\`sh\n${command}\n\`\`\``,
   ];
   return `${parts.join('\n\n')}\n`;
+}
+
+/** Names the measures of the tables that a page leaves out, and defines those that are contrasts. */
+function describeOmitted(tables: readonly ReaderTable[]): string {
+  const measures = new Set(tables.flatMap(({ estimates }) => estimates.map(({ measure }) => measureTitle(measure))));
+  const leads = tables.flatMap(({ lead }) => lead ?? []);
+  const names = escapeMarkdown([...measures].join(', '));
+  return [`[table.csv](table.csv) also has the figures of ${names}.`, ...leads.map(escapeMarkdown)].join('\n\n');
 }
 
 /** The drawing for a light or a dark background, depending on the reader's setting. */

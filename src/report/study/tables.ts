@@ -108,6 +108,8 @@ export interface ReaderTable {
   readonly remarks?: readonly string[];
   /** The estimates that it shows. */
   readonly estimates: readonly CellEstimate[];
+  /** Set if table.csv has all of its figures. */
+  readonly repeatsCsv?: true;
 }
 
 /** Writes the mean of a cell with its spread. */
@@ -120,7 +122,8 @@ type WriteFigure = (estimate: CellEstimate) => string;
 export function readerTables(summary: StudySummary, writeFigure: WriteFigure = intervalText): ReaderTable[] {
   const cellText: WriteFigure = (one) => withRemarks(writeFigure(one), one);
   const indices = summary.sensitivities.map((one) => indicesTable(summary, one));
-  return [...publishedTables(summary, cellText), ...indices, ...figureTables(summary, cellText)];
+  const figures = figureTables(summary, cellText).map((table): ReaderTable => ({ ...table, repeatsCsv: true }));
+  return [...publishedTables(summary, cellText), ...indices, ...figures];
 }
 
 /**

@@ -165,6 +165,18 @@ describe('the files of a study', () => {
     expect(page).toContain('srcset="1-last-tick.dark.svg"><img alt="Ticks &amp; &lt;tones>" src="1-last-tick.svg">');
   });
 
+  it('leave to table.csv the measures that no chart of a gallery shows, and still define the contrasts', async () => {
+    const contrasts = [{ as: 'gain', of: 'last-tick', baseline: { tone: 'low' } }];
+    const results = { summary: await summary({ charts: study.charts.slice(0, 1), contrasts }), command: '' };
+    const files = await galleryFiles(results, results.summary);
+    const page = files.get('index.md')!;
+    expect(page).toContain('## last-tick (ticks)');
+    expect(page).not.toContain('## counted');
+    expect(page).toContain('also has the figures of counted (times), gain (ticks).');
+    expect(page).toContain('gain is last-tick, less its value at tone=low.');
+    expect(files.get('table.csv')).toContain(',counted,');
+  });
+
   it('are a line for each cell on a terminal', async () => {
     expect(cellLines(await summary()).slice(0, 3)).toEqual([
       'tone=low ticks=1: last-tick 3 ± 2.484 ticks · counted 0.667 ± 0 times · passed 1 (0.438–1)',
