@@ -7,6 +7,7 @@ import { createRegistry } from '../../src/scenario/registry.ts';
 import { scenarioSchema } from '../../src/scenario/words.ts';
 import { generatedPages } from '../../tools/reference/pages.ts';
 import { renewQuotations } from '../../tools/reference/quotations.ts';
+import { listPrintedKeys } from '../../tools/reference/scenario-reference.ts';
 import { keysOf } from '../../tools/reference/schema-keys.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
@@ -18,7 +19,7 @@ describe('the scenario reference', () => {
   const keys = new Map(keysOf(scenarioSchema(registry).ast).map((key) => [key.path.join('.'), key]));
 
   it('has every section, observation, measure and adversary on some page', () => {
-    const text = [...pages.values()].join('\n');
+    const text = [...pages.values(), read('docs/reference/events.md')].join('\n');
     const sections = [...keys.values()].filter(({ path }) => path.length > 1).map(({ path }) => path[0]);
     for (const section of new Set(sections)) expect(text.split(`\n### ${section}\n`).length, section).toBe(2);
     const names = [registry.records, registry.measures, registry.adversaries].flatMap((map) => [...map.keys()]);
@@ -28,14 +29,31 @@ describe('the scenario reference', () => {
   it('describes every key in its section, or names it there with a link to an equal key', () => {
     const text = [...pages.values()].join('\n');
     const sectionOf = (name: string): string => text.split(`\n### ${name}\n`)[1]!.split('\n#')[0]!;
-    for (const { path, ...meaning } of [...keys.values()].filter((key) => key.path.length > 1)) {
+    for (const { path, ...meaning } of listPrintedKeys(registry).filter((key) => key.path.length > 1)) {
       const [section, name] = [sectionOf(path[0]!), path.slice(1).join('.')];
       if (section.includes(`\n| \`${name}\` |`)) continue;
-      const link = section.split('\n').find((line) => line.startsWith('These keys') && line.includes(` \`${name}\``));
+      const maps = path.slice(1).map((_, depth) => `${path.slice(1, depth + 2).join('.')}.*`);
+      const isNamedIn = (line: string): boolean => [name, ...maps].some((one) => line.includes(` \`${one}\``));
+      const link = section.split('\n').find((line) => line.startsWith('These keys') && isNamedIn(line));
       const home = /\[`(.*?)`\]/u.exec(link ?? '')?.[1];
       expect(keys.get(`${home}.${name}`), path.join('.')).toMatchObject(meaning);
       expect(sectionOf(home!)).toContain(`\n| \`${name}\` |`);
     }
+  });
+
+  it('leaves out only the keys that are the names of measures', () => {
+    const printed = new Set(listPrintedKeys(registry).map(({ path }) => path.join('.')));
+    const ofMeasures = [...registry.measures.keys()].map((name) => `expect.atEnd.${name}`);
+    expect(new Set(keys.keys()).difference(printed)).toEqual(new Set(ofMeasures));
+  });
+
+  it('lists every expectation', () => {
+    const lines = new Set([...pages.values()].flatMap((text) => text.split('\n')));
+    const items = Array.from(
+      registry.properties.values(),
+      ({ property }) => `- \`${property.kind}: ${property.name}\``,
+    );
+    expect(items.filter((item) => !lines.has(item))).toEqual([]);
   });
 
   it('has a description for every key', () => {
@@ -64,6 +82,14 @@ it('cli.md describes an option of many verbs once, and each of those verbs links
   const sectionOf = (verb: string): string => page.split(`# orrery ${verb}\n`)[1]!.split('\n#')[0]!;
   expect(sectionOf('chain stake')).toContain(`[\`--from\`](#${anchor})`);
   expect(sectionOf('chain status')).not.toContain('--from');
+});
+
+it('cli.md lists an option of all commands of a verb only under that verb', () => {
+  const sectionOf = (verb: string): string =>
+    pages.get('docs/reference/cli.md')!.split(`# orrery ${verb}\n`)[1]!.split('\n#')[0]!;
+  expect(sectionOf('chain')).toMatch(/^All of these commands take: .*`--json`/mu);
+  expect(sectionOf('chain stake')).not.toContain('--json');
+  expect(sectionOf('chain')).not.toMatch(/^All of these commands take: .*`--from`/mu);
 });
 
 it('a quotation follows its source, and the written text around it stays', () => {

@@ -10,6 +10,7 @@ import { toHex } from '../../src/kernel/encoding/bytes.ts';
 import { describeValues, opened } from '../../src/live/node/control/json-schemas.ts';
 import { jsonOf } from '../../src/platform/json-value.ts';
 import { valuesOf } from '../../src/testing/schema-arbitrary.ts';
+import { blocks, code, table } from '../reference/markdown.ts';
 import { textIn, type JsonSchema } from './descriptions.ts';
 
 export const catalogueFile = 'schemas/events.v1.json';
@@ -119,31 +120,49 @@ function fieldWords({ properties = {}, required = [] }: JsonSchema): string {
 const head = `# Events
 
 \`npm run freeze\` generates this page. It lists the observations that have a schema: the events of [the ledger](../systems/chain/ledger.md) and
-[the market](../systems/market/README.md), and those of tunnels. \`orrery export --format jsonl\` writes a run's observations.
+[the market](../systems/market/README.md), and those of tunnels and of Flower apps. \`orrery export --format jsonl\` writes a run's observations.
 [schemas/events.v1.json](../../schemas/events.v1.json) has each version's JSON Schema, with one value and its canonical CBOR bytes.
 
 Ignore the kinds and fields that you do not know. A version never changes: any change of a schema makes the next one.
+A row describes version 1, unless it names another.
 An event does not carry its version, so go by the release that recorded it.
 In the JSON file, \`since\` is the commit at which a version was frozen.
 
-*hex32* is a digest or an account, in 64 hexadecimal digits. An *amount* is an integer, or 32 bytes in big-endian order from 2^53 on.
-`;
+*hex32* is a digest or an account, in 64 hexadecimal digits. An *amount* is an integer, or 32 bytes in big-endian order from 2^53 on.`;
+
+/** The fields that all schemas require, with the same type. */
+function findCommonFields(schemas: readonly JsonSchema[]): Record<string, JsonSchema> {
+  const common = Object.entries(schemas[0]?.properties ?? {}).filter(([name, field]) =>
+    schemas.every(
+      ({ properties, required }) => required?.includes(name) === true && isDeepStrictEqual(properties?.[name], field),
+    ),
+  );
+  return Object.fromEntries(common);
+}
+
+function sectionOf(protocol: string, kinds: readonly EventKind[], versions: readonly EventVersion[]): string {
+  const events = kinds.flatMap(({ name, about }) =>
+    versions.filter((one) => one.name === name).map((version) => ({ ...version, about })),
+  );
+  const common = findCommonFields(events.map(({ schema }) => schema));
+  const rows = events.map(({ name, version, about, schema }) => {
+    const ownFields = Object.entries(schema.properties ?? {}).filter(([field]) => !Object.hasOwn(common, field));
+    return [
+      version === 1 ? code(name) : `${code(name)}, version ${version}`,
+      about.startsWith('an observation of ') ? '' : about,
+      fieldWords({ ...schema, properties: Object.fromEntries(ownFields) }),
+    ];
+  });
+  const commonWords = fieldWords({ properties: common, required: Object.keys(common) });
+  return blocks(
+    `## ${protocol}`,
+    commonWords === '' ? '' : `Each of these events also has ${commonWords}.`,
+    table(['event', 'meaning', 'fields'], rows),
+  );
+}
 
 export function pageOf(versions: readonly EventVersion[], kinds: readonly EventKind[]): string {
-  const rowsOf = ({ name, about }: EventKind): string[] =>
-    versions
-      .filter((one) => one.name === name)
-      .map(
-        ({ version, schema }) =>
-          `| \`${name}\` | ${version} | ${about.startsWith('an observation of ') ? '' : about} | ${fieldWords(schema)} |\n`,
-      );
-  const sections = [...new Set(kinds.map(({ protocol }) => protocol))].map(
-    (protocol) =>
-      `## ${protocol}\n\n| event | version | meaning | fields |\n|---|---|---|---|\n` +
-      kinds
-        .filter((kind) => kind.protocol === protocol)
-        .flatMap(rowsOf)
-        .join(''),
-  );
-  return [head, ...sections].join('\n');
+  const byProtocol = Map.groupBy(kinds, ({ protocol }) => protocol);
+  const sections = Array.from(byProtocol, ([protocol, ofProtocol]) => sectionOf(protocol, ofProtocol, versions));
+  return `${blocks(head, ...sections)}\n`;
 }

@@ -11,10 +11,10 @@ import { present } from '../../src/kernel/assert.ts';
 import { createRegistry, type Registry } from '../../src/scenario/registry.ts';
 import { scenarioSchema } from '../../src/scenario/words.ts';
 import { blocks, code, table } from './markdown.ts';
-import { faultTable, keyTables, listings, unitTable, type Listing } from './scenario-tables.ts';
+import { faultTable, keyTables, listings, printRows, unitTable, type Listing } from './scenario-tables.ts';
 import { keysOf, type SchemaKey } from './schema-keys.ts';
 import { findSharedKeys, type SharedKeys } from './shared-keys.ts';
-import { replaceGeneratedPart } from './written-text.ts';
+import { readText, replaceGeneratedPart } from './written-text.ts';
 
 interface SystemEntry {
   readonly system: SystemDefinition;
@@ -29,6 +29,8 @@ interface Catalogue {
   readonly entries: readonly SystemEntry[];
   readonly keys: readonly SchemaKey[];
   readonly sharedKeys: SharedKeys;
+  /** The protocol of each observation that events.md describes, by the name that its row would have. */
+  readonly events: ReadonlyMap<string, string>;
 }
 
 /** Other systems build on these, so a reader looks for a shared row on their pages first. */
@@ -36,6 +38,23 @@ const baseSystems = ['learning', 'chain'];
 
 const keysIn = (registry: Registry): readonly SchemaKey[] => keysOf(scenarioSchema(registry).ast);
 const sectionsIn = (registry: Registry): Set<string> => new Set(keysIn(registry).map(({ path }) => path[0]!));
+
+/** The keys of a scenario, where a link replaces the names of all measures and adversaries, which have their lists. */
+export function listPrintedKeys(registry: Registry): SchemaKey[] {
+  const keys = keysIn(registry);
+  const bounds = keys.filter(
+    ({ path }) => path.slice(0, -1).join('.') === 'expect.atEnd' && registry.measures.has(path[2]!),
+  );
+  return keys.flatMap((key) => {
+    if (key === bounds[0]) {
+      return { ...key, path: ['expect', 'atEnd', 'MEASURE'], description: 'The bound of this [measure](#measures).' };
+    }
+    if (key.path.join('.') === 'wrap.ROLE.as') {
+      return { ...key, values: key.values.replaceAll(/(?:`[^`]+`, )*`[^`]+`/gu, '[adversary](#adversaries)') };
+    }
+    return bounds.includes(key) ? [] : key;
+  });
+}
 
 /** The page of a system, or that of the framework. */
 const pathOf = (system: string | undefined): string =>
@@ -51,13 +70,23 @@ export function scenarioPages(systems: readonly SystemDefinition[]): Map<string,
     const rows = new Map(listings.map((listing) => [listing, addedRows(listing, registry, framework)]));
     return { system, sections, rows };
   });
-  const keys = keysIn(createRegistry(systems));
-  const catalogue = { framework, entries, keys, sharedKeys: findSharedKeys(keys) };
+  const keys = listPrintedKeys(createRegistry(systems));
+  const catalogue = { framework, entries, keys, sharedKeys: findSharedKeys(keys), events: listEvents() };
   const pages = new Map([[pathOf(undefined), frameworkPage(catalogue)]]);
   for (const entry of entries) {
     pages.set(pathOf(entry.system.name), systemPage(catalogue, entry));
   }
   return pages;
+}
+
+/** `npm run freeze` writes the page, so a new event has its row on the page of its system until it is frozen. */
+function listEvents(): Map<string, string> {
+  const sections = readText('docs/reference/events.md').split(/^## /mu).slice(1);
+  const events = sections.flatMap((section) => {
+    const protocol = section.split('\n')[0]!;
+    return Array.from(section.matchAll(/(?<=^\| )`[^`]+`/gmu), ([name]) => [name, protocol] as const);
+  });
+  return new Map(events);
 }
 
 function addedRows({ rows }: Listing, registry: Registry, framework: Registry): string[][] {
@@ -85,7 +114,16 @@ function placeRow({ entries }: Catalogue, listing: Listing, row: readonly string
 
 /** A system's part of a list: a table of the rows that its page prints, and links to the others. */
 function listOf(catalogue: Catalogue, { system, rows }: SystemEntry, listing: Listing): string {
-  const placed = rows.get(listing)!.map((row) => placeRow(catalogue, listing, row));
+  const byCatalogue = Map.groupBy(rows.get(listing)!, ([name]) =>
+    listing.title === 'Observations' ? catalogue.events.get(name!) : undefined,
+  );
+  const linksToEvents = [...byCatalogue.keys()]
+    .filter((protocol) => protocol !== undefined)
+    .map(
+      (protocol) =>
+        `[Events](../events.md#${protocol}) lists the observations of the protocol ${protocol}, with their fields.`,
+    );
+  const placed = (byCatalogue.get(undefined) ?? []).map((row) => placeRow(catalogue, listing, row));
   const rowsAt = (place: string): string[][] => placed.filter(({ home }) => home === place).map(({ cells }) => cells);
   const subject = listing.title.toLowerCase();
   const links = [...new Set(placed.map(({ home }) => home))]
@@ -94,7 +132,7 @@ function listOf(catalogue: Catalogue, { system, rows }: SystemEntry, listing: Li
       const names = new Set(rowsAt(home).map(listing.nameInLinks ?? (([name]) => name!)));
       return `The system shares these with [${home}](${home}.md#${subject}): ${[...names].join(', ')}.`;
     });
-  return blocks(table(listing.head, rowsAt(system.name)), ...links);
+  return blocks(printRows(listing, rowsAt(system.name)), ...links, ...linksToEvents);
 }
 
 /** The system whose page has a section; undefined for the framework. */
@@ -124,7 +162,7 @@ function frameworkPage(catalogue: Catalogue): string {
     units: unitTable(),
     faults: faultTable(),
     ...Object.fromEntries(
-      listings.map(({ title, head, rows }) => [title.toLowerCase(), table(head, rows(catalogue.framework))]),
+      listings.map((listing) => [listing.title.toLowerCase(), printRows(listing, listing.rows(catalogue.framework))]),
     ),
   };
   const template = readFileSync(new URL('scenarios.template', import.meta.url), 'utf8');

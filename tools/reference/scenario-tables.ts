@@ -35,6 +35,19 @@ function defaultOf({ isRequired, standard, values, path }: SchemaKey): string {
   return values === 'map' ? '' : written(standard);
 }
 
+/** Names the keys. A map stands for the keys under it, if all of those are among the keys. */
+function nameKeys(keys: readonly SchemaKey[], section: readonly SchemaKey[]): string {
+  const isUnder = (key: SchemaKey, map: SchemaKey): boolean => nameInSection(key).startsWith(`${nameInSection(map)}.`);
+  const wholeMaps = keys.filter((map) => {
+    const inner = section.filter((key) => isUnder(key, map));
+    return inner.length > 0 && inner.every((key) => keys.includes(key));
+  });
+  return keys
+    .filter((key) => !wholeMaps.some((map) => isUnder(key, map)))
+    .map((key) => code(wholeMaps.includes(key) ? `${nameInSection(key)}.*` : nameInSection(key)))
+    .join(', ');
+}
+
 /**
  * A table of the keys at the top of a scenario, then one for each section. `linkToHome` returns a link for a key that
  * another section describes, and such a key is only named.
@@ -52,13 +65,15 @@ export function keyTables(keys: readonly SchemaKey[], linkToHome: (key: SchemaKe
     const rows = (byHome.get(undefined) ?? []).map((key) => row(code(nameInSection(key)), key));
     const links = [...byHome]
       .filter(([link]) => link !== undefined)
-      .map(
-        ([link, shared]) =>
-          `These keys are the same as under ${link}: ${shared.map(nameInSection).map(code).join(', ')}.`,
-      );
+      .map(([link, shared]) => `These keys are the same as under ${link}: ${nameKeys(shared, inner)}.`);
     return blocks(`### ${name}`, section!.description, ...links, table(head, rows));
   });
-  return blocks(table(head, top), ...sections);
+  // Such rows would only repeat the beginnings of their sections.
+  const hasOnlySections = groups.every(
+    ([, group]) => group.length > 1 && group[0]!.values === 'map' && defaultOf(group[0]!) === '',
+  );
+  const contents = top.length > 1 ? `The sections are ${top.map(([link]) => link).join(', ')}.` : '';
+  return blocks(hasOnlySections ? contents : table(head, top), ...sections);
 }
 
 function adversaryOption([name, value]: [string, unknown]): string {
@@ -81,6 +96,25 @@ export interface Listing {
   readonly rows: (registry: Registry) => string[][];
   /** How a page refers to a row that another page prints. The default is the row's name. */
   readonly nameInLinks?: (row: readonly string[]) => string;
+  /** How a page prints its rows. The default is a table. */
+  readonly print?: (rows: readonly (readonly string[])[]) => string;
+}
+
+export const printRows = ({ head, print }: Listing, rows: readonly (readonly string[])[]): string =>
+  print?.(rows) ?? table(head, rows);
+
+/** For each protocol or role, a list of its invariants and one of its other expectations. */
+function listExpectations(rows: readonly (readonly string[])[]): string {
+  const lists = [...Map.groupBy(rows, ([, owner]) => owner!)].flatMap(([owner, ofOwner]) =>
+    [...Map.groupBy(ofOwner, ([, , checked]) => checked!)]
+      .toSorted(([one], [other]) => one.localeCompare(other, 'en'))
+      .flatMap(([checked, group], index) => {
+        const checker = owner === 'all' ? 'Orrery' : `The ${owner}`;
+        const items = group.map(([name]) => `- ${name}`).toSorted();
+        return [`${index === 0 ? checker : 'It'} checks these ${checked}:`, items.join('\n')];
+      }),
+  );
+  return blocks(...lists);
 }
 
 export const listings: readonly Listing[] = [
@@ -112,6 +146,7 @@ export const listings: readonly Listing[] = [
     title: 'Expectations',
     head: ['expectation', 'protocol or role', 'checked'],
     nameInLinks: ([, owner]) => `those of the ${owner}`,
+    print: listExpectations,
     rows: ({ properties }) => [
       ...Array.from(properties.values(), ({ property, owner, standing }) => [
         code(`${property.kind}: ${property.name}`),
