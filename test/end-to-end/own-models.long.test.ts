@@ -1,7 +1,8 @@
-/** Whole runs with models of one's own: the layers of docs/learning/models.md, and the file of examples/own-model. */
+/** Whole runs with models of one's own: the layers of docs/learning/data.md, and the file of examples/own-model. */
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { findSection } from '../docs/sections.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -9,9 +10,8 @@ import { orrery, verdictIn, verdictLineOf } from './orrery-process.ts';
 import { smallText, writeScenario } from './scenario-files.ts';
 
 const shipped = (path: string): string => readFileSync(join(repositoryRoot, path), 'utf8');
-const documented = [...shipped('docs/learning/models.md').matchAll(/```yaml\n(?<text>[^`]*)\n```/gu)].map(
-  (found) => found.groups!['text']!,
-);
+const guide = findSection(shipped('docs/learning/data.md'), 'Models');
+const documented = [...guide.matchAll(/```yaml\n(?<text>[^`]*)\n```/gu)].map((found) => found.groups!['text']!);
 const svm = shipped('examples/own-model/linear-svm.ts');
 const stored = (folder: string): string => join(folder, 'runs', 'small', '1');
 

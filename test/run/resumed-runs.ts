@@ -1,14 +1,15 @@
-/** Runs of the scenario of docs/learning/checkpoints.md, through the command line. */
+/** Runs of the scenario with checkpoints in docs/learning/ways-of-training.md, through the command line. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { engine } from '../../src/cli/built-in-engine.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { orrery, type Ended } from '../cli/console.ts';
+import { findSection } from '../docs/sections.ts';
 import { writeScenario } from '../end-to-end/scenario-files.ts';
 
-const page = readFileSync(new URL('../../docs/learning/checkpoints.md', import.meta.url), 'utf8');
-export const inTwoParts: string = /```yaml\n([^`]*)```/u.exec(page)![1]!;
+const page = readFileSync(new URL('../../docs/learning/ways-of-training.md', import.meta.url), 'utf8');
+export const inTwoParts: string = /```yaml\n([^`]*)```/u.exec(findSection(page, 'Checkpoints'))![1]!;
 
 /** Runs it with other words under `training`, into the folder `out` under `place`. */
 export function attempt(

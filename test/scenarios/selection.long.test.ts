@@ -1,8 +1,9 @@
-/** What the scenarios of selection and the example of docs/systems/learning/rounds.md are there to show. */
+/** What the scenarios of selection and the example of docs/learning/ways-of-training.md are there to show. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runScenario } from '../../src/testing/run-scenario.ts';
+import { findSection } from '../docs/sections.ts';
 import { largeScenario, verdictOf } from '../support/simulations/shipped-scenarios.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -18,7 +19,8 @@ it('Oort finishes sooner than a random selection where half of the workers strag
 });
 
 it('the example of the manual selects phones, waits, selects tablets and finishes early', async () => {
-  const manual = readFileSync(new URL('../../docs/systems/learning/rounds.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/learning/ways-of-training.md', import.meta.url), 'utf8');
+  const manual = findSection(page, 'Selecting workers and stopping early');
   const [scenario, traces] = [...manual.matchAll(/```\w+\n(.*?)```/gsu)].map((block) => block[1]!);
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'devices.csv'), traces!);

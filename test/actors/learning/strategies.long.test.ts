@@ -1,8 +1,9 @@
-/** Strategies in whole runs: under faults, against adversaries, and as docs/learning/strategies.md writes them. */
+/** Strategies in whole runs: under faults, against adversaries, and as the manual writes them. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { findSection } from '../../docs/sections.ts';
 import {
   at,
   decidedModels,
@@ -43,7 +44,10 @@ it.each([
   }
 });
 
-const manual = readFileSync(new URL('../../../docs/learning/strategies.md', import.meta.url), 'utf8');
+const readPage = (path: string): string => readFileSync(new URL(`../../../docs/${path}.md`, import.meta.url), 'utf8');
+const manual =
+  findSection(readPage('learning/ways-of-training'), 'Strategies for non-IID data') +
+  findSection(readPage('reference/topics/algorithms'), 'Strategies of vectors');
 const blocks = (language: string): string[] =>
   manual
     .split(`\`\`\`${language}\n`)

@@ -1,9 +1,10 @@
-/** Follows the example of docs/learning/datasets.md, and scores its model with plain PyTorch. */
+/** Follows the example of a Dataset in docs/learning/trainers.md, and scores its model with plain PyTorch. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readFiles, readHead } from '../../../docs/examples.ts';
+import { findSection } from '../../../docs/sections.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { needs, python } from '../../../support/python.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -38,7 +39,8 @@ test("the guide's run states the score that plain PyTorch finds (needs torchvisi
   needs(context, 'torchvision');
   const folder = temporaryFolder();
   const runPython = (code: string): string => execFileSync(python, ['-c', code], { cwd: folder, encoding: 'utf8' });
-  const guide = readFileSync(join(import.meta.dirname, '../../../../docs/learning/datasets.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../../../docs/learning/trainers.md'), 'utf8');
+  const guide = findSection(page, 'Your own PyTorch `Dataset`');
   for (const [name, text] of readFiles(guide)) writeFileSync(join(folder, name), text.replace('python3', python));
   runPython(writeImages);
 

@@ -9,7 +9,7 @@ import { PooledStudy, type Kind } from './pooled-study.ts';
 const seeds = [101, 102, 103];
 const gapMax = 0.03;
 const [, swarm, , gossip] = ways;
-const manual = new URL('../../../../docs/reference/topics/federated-rounds.md', import.meta.url);
+const manual = new URL('../../../../docs/reference/topics/ways-of-training.md', import.meta.url);
 
 const titles: readonly (readonly [string, Kind])[] = [
   ['equal sites', 'equal'],
