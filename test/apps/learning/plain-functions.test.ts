@@ -14,7 +14,8 @@ const isRobust = (rule, rounds = attackedRoundsOf({ attacks: builtInAttacks })) 
 const median = makeRule({ aggregate: 'median' });
 
 test('the property test of the manual fails for its flawed rule, and passes for the sound one', async () => {
-  const page = readFileSync(new URL('../../../docs/learning/robust-learning.md', import.meta.url), 'utf8');
+  const paths = ['../../../docs/learning/robust-learning.md', '../../docs/further-cases/robust-learning.md'];
+  const page = paths.map((path) => readFileSync(new URL(path, import.meta.url), 'utf8')).join('');
   const blockAfter = (heading: string) => page.split(heading)[1]!.split('```ts\n')[1]!.split('```')[0]!;
   const folder = temporaryFolder();
   const source = blockAfter('## A property test').replaceAll(/^import .* from '(?:fast-check|orrery\/\w+)';$/gmu, '');

@@ -37,7 +37,7 @@ nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
 training: { dataset: "csv:quarters.csv", model: ./model.ts, rounds: 8, rate: 0.1 }
 expect: [eventually: { accuracy: ">= 0.9" }]`;
 
-const guide = readFileSync(join(root, 'docs/reference/topics/algorithms.md'), 'utf8');
+const guide = readFileSync(join(root, 'test/docs/further-cases/algorithms.md'), 'utf8');
 const [, jobOfGuide] = /## In TensorFlow\.js.*?```ts\n(.*?)```/su.exec(guide)!;
 
 const plainJob = `import { job, Vector } from 'orrery/ml';
