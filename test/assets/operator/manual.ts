@@ -1,5 +1,6 @@
 /** The examples of a page of the manual. */
 import { readFileSync } from 'node:fs';
+import { findSection } from '../../docs/sections.ts';
 
 export const pageOf = (name: string): string =>
   readFileSync(new URL(`../../../docs/operate/${name}.md`, import.meta.url), 'utf8');
@@ -10,10 +11,8 @@ type Part = (page: string) => string;
 /** The section under a heading, with its subsections. */
 export const sectionOf =
   (heading: string): Part =>
-  (page) => {
-    const { 1: marks, index } = new RegExp(`^(#+) ${heading}$`, 'mu').exec(page)!;
-    return page.slice(index).split(new RegExp(`\n(?=#{1,${marks!.length}} )`, 'u'))[0]!;
-  };
+  (page) =>
+    findSection(page, heading);
 
 /** The page without that section. */
 export const allBut =
