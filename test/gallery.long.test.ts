@@ -6,15 +6,16 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { readHead } from './docs/examples.ts';
 import { prepareReaders } from './docs/reader.ts';
+import { findSection } from './docs/sections.ts';
 import { quickStudies, smallTable } from './support/bugs/small-study.ts';
 
 const root = new URL('..', import.meta.url);
 const readText = (path: string): string => readFileSync(new URL(path, root), 'utf8');
 const studies = readdirSync(new URL('sims', root)).flatMap((name) => /^(.*)\.yaml$/u.exec(name)?.[1] ?? []);
 
-/** The commands of the guide to leakage, by their studies. */
+/** The commands of the guide's section on leakage, by their studies. */
 const ofGuide = new Map(
-  readHead(readText('docs/learning/leakage.md')).commands.map(({ line }) => [
+  readHead(findSection(readText('docs/learning/privacy.md'), 'What updates leak')).commands.map(({ line }) => [
     /sims\/(.*)\.yaml/u.exec(line)![1]!,
     line,
   ]),

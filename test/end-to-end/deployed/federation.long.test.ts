@@ -1,4 +1,4 @@
-/** The files and commands of docs/learning/federation.md, from the packed package. */
+/** The files and commands of the hospitals in docs/learning/sites.md, from the packed package. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { seedKey } from '../../../src/kernel/draws.ts';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { streamOf } from '../../../src/ml/streams.ts';
+import { findSection } from '../../docs/sections.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
@@ -14,7 +15,8 @@ import { repositoryRoot } from '../../tidy/sources.ts';
 import { canHide, HiddenMachine } from './hidden-machines.ts';
 import { linkPackage } from './packed-package.ts';
 
-const guide = readFileSync(join(repositoryRoot, 'docs/learning/federation.md'), 'utf8');
+const page = readFileSync(join(repositoryRoot, 'docs/learning/sites.md'), 'utf8');
+const guide = findSection(page, 'A federation of hospitals');
 const [scenario, trainer, predictor] = [...guide.matchAll(/```(?:yaml|python)\n(.*?)```/gsu)].map(([, text]) => text!);
 
 /** The guide's first command with these words. */

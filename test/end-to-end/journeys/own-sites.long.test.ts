@@ -13,7 +13,7 @@ import { epsilonsOfOpacus } from './opacus.ts';
 import { prepareUsers, type User } from './user.ts';
 
 const createUser = prepareUsers();
-const guideFiles = Object.fromEntries(readFiles(readGuide('learning/own-sites')));
+const guideFiles = Object.fromEntries(readFiles(readGuide('learning/sites')));
 const inPython = (...words: unknown[]) =>
   JSON.parse(outputOf(python, ['-B', join(import.meta.dirname, 'own-sites.py'), ...words.map(String)]));
 

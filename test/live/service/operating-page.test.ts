@@ -1,5 +1,5 @@
 /**
- * The exit codes in docs/operate/operating.md are the real ones, and the dashboard asks for metrics that there are.
+ * The exit codes in docs/operate/live.md are the real ones, and the dashboard asks for metrics that there are.
  */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -12,7 +12,7 @@ import { exitCodes } from '../../../src/terminal/exit-codes.ts';
 
 const textOf = (name: string): string => readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');
 
-const page = textOf('operate/operating.md');
+const page = textOf('operate/live.md');
 
 /** The rows of the table whose first column has a name. */
 function tableOf(column: string): string[] {
