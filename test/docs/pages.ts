@@ -8,10 +8,19 @@ export function readPages(root: string): Map<string, string> {
   return new Map(paths.map((path) => [path, readFileSync(join(root, path), 'utf8')]));
 }
 
-/** A guide, followed by the cases in further-cases/ that test what it describes without an example. */
-export function readGuideWithCases(name: string): string {
-  const paths = [`../../docs/guides/${name}.md`, `further-cases/${name}.md`];
-  return paths.map((path) => readFileSync(join(import.meta.dirname, path), 'utf8')).join('');
+/** The cases in further-cases/ that test what a guide describes without an example. */
+export const readCases = (name: string): string =>
+  readFileSync(join(import.meta.dirname, `further-cases/${name}.md`), 'utf8');
+
+/** A guide, followed by its further cases. */
+export const readGuideWithCases = (name: string): string =>
+  readFileSync(join(import.meta.dirname, `../../docs/guides/${name}.md`), 'utf8') + readCases(name);
+
+/** The section of a page that has this heading of the second level, with its subsections. */
+export function sectionOf(text: string, heading: string): string {
+  const section = text.split(/^(?=## )/mu).find((part) => part.startsWith(`## ${heading}\n`));
+  if (section === undefined) throw new Error(`The page has no section "${heading}".`);
+  return section;
 }
 
 export const proseOf = (text: string): string => text.replaceAll(/^ *```.*?^ *```/gmsu, '');

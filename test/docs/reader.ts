@@ -14,12 +14,16 @@ import { python } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { makeOnce } from '../tiers/made-once.ts';
 import { findMissingLines, mustSucceed, readFiles, readHead, readPlainWords, type ShownCommand } from './examples.ts';
-import { readPages } from './pages.ts';
+import { readPages, sectionOf } from './pages.ts';
 
 const pages = readPages(repositoryRoot);
 
-/** The text of a guide, by its path below docs without the ending. */
-export const readGuide = (guide: string): string => pages.get(`docs/${guide}.md`)!;
+/** The text of a guide, by its path below docs without the ending. `PATH#HEADING` gives one section. */
+export function readGuide(guide: string): string {
+  const [path, heading] = guide.split('#');
+  const text = pages.get(`docs/${path}.md`)!;
+  return heading === undefined ? text : sectionOf(text, heading);
+}
 
 /** Where a test has to depart from a guide. */
 export interface Departures {

@@ -1,7 +1,7 @@
-/** From the package: the guide to verifying, and the way from a hunt to the fix of a service that does not recover. */
+/** From the package: the cases of recovery after faults, and the way from a hunt to the fix of a service that does not recover. */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { readGuideWithCases } from '../docs/pages.ts';
+import { readCases } from '../docs/pages.ts';
 import { prepareUsers } from './journeys/user.ts';
 
 const createPlainUser = prepareUsers();
@@ -13,9 +13,9 @@ function createUser() {
   return user;
 }
 
-test('the commands of the guide print what it says', async () => {
+test('the cases of the guide print what they say', async () => {
   const user = createUser();
-  const page = readGuideWithCases('verifying');
+  const page = readCases('verifying');
   for (const [, name, text] of page.matchAll(/^```\w+\n(?:\/\/|#) (\S+)\n(.*?)^```/gmsu)) user.write(name!, text!);
 
   const commands = [...page.matchAll(/^npx orrery (.+?) {2}# (.+)$/gmu)];

@@ -6,7 +6,7 @@ import { readGuideWithCases } from '../docs/pages.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { GuideProject } from './guide-project.ts';
 
-const page = readFileSync('docs/start/first-role.md', 'utf8') + ['roles', 'state'].map(readGuideWithCases).join('');
+const page = readFileSync('docs/start/first-role.md', 'utf8') + readGuideWithCases('roles');
 const guide = new GuideProject(page);
 
 test('every example is a file, and its types are right', () => {

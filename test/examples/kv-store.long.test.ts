@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readCommands, readHead } from '../docs/examples.ts';
-import { blocksOf } from '../docs/pages.ts';
+import { blocksOf, readCases } from '../docs/pages.ts';
 import { prepareReaders, skipReport } from '../docs/reader.ts';
 import { sharedInstallation } from '../end-to-end/deployed/packed-package.ts';
 import { ended } from '../end-to-end/orrery-process.ts';
@@ -49,14 +49,15 @@ const digestOf = (text: string): string => createHash('sha256').update(text).dig
 
 test('the stale read is found, shrunk and drawn as the three guides say', async () => {
   const reader = createReader();
-  const commands = readCommands(page.slice(0, page.indexOf('## Serve it')));
+  const cases = readCases('kv-store');
+  const commands = readCommands(page.slice(0, page.indexOf('## Serve it')) + cases);
   expect(commands.length).toBeGreaterThan(8);
   let said = '';
   for (const { line, shown } of commands) said += await reader.follow(skipReport(line), shown);
-  expect(said).toContain(page.match(/^.*[├╞].*\n/gmu)!.join(''));
+  expect(said).toContain(cases.match(/^.*[├╞].*\n/gmu)!.join(''));
 
   // These pages begin with the same hunt and the same shrink.
-  for (const path of ['docs/guides/hunting.md', 'docs/guides/shrinking.md']) {
+  for (const path of ['docs/guides/hunting.md', 'docs/guides/failures.md']) {
     const [repeated, ...further] = readHead(readFileSync(path, 'utf8')).commands;
     reader.recall(repeated!.line, repeated!.shown);
     for (const { line, shown } of further) await reader.follow(line, shown);

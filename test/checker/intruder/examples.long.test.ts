@@ -7,6 +7,7 @@ import handshake from '../../../examples/handshake.ts';
 import needhamSchroeder from '../../../examples/needham-schroeder.ts';
 import noisePayloads from '../../../examples/noise-payloads.ts';
 import { patternNames, patterns } from '../../../src/crypto/noise-patterns.ts';
+import { blocksOf, readCases } from '../../docs/pages.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { checkedWith } from './attacks.ts';
 
@@ -54,8 +55,8 @@ describe('Needham-Schroeder', () => {
   });
 });
 
-describe('docs/guides/intruder.md', () => {
-  const page = readFileSync('docs/guides/intruder.md', 'utf8');
+describe('the network attacker of docs/guides/checking.md', () => {
+  const page = readFileSync('docs/guides/checking.md', 'utf8');
   const orrery = (cwd: string, line: string) =>
     spawnSync(
       process.execPath,
@@ -81,9 +82,9 @@ describe('docs/guides/intruder.md', () => {
     expect([check!.status, run!.status, again.status]).toEqual([20, 20, 20]);
   });
 
-  it('shows a model with an attack and its fix', () => {
+  it('finds the relay attack on a login, and passes its fix', () => {
     const folder = temporaryFolder();
-    writeFileSync(join(folder, 'login.ts'), /```ts\n(.*?)```/su.exec(page)![1]!);
+    writeFileSync(join(folder, 'login.ts'), blocksOf(readCases('intruder'), 'ts')[0]!);
     expect(orrery(folder, 'orrery check login.ts --out attack').stdout).toContain('agreement: FAILS, after 2 steps');
     expect(orrery(folder, 'orrery run attack/counterexamples/agreement/scenario.yaml').stderr).toMatch(
       /✗ \w+: agreement/u,

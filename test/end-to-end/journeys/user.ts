@@ -1,8 +1,8 @@
 /** A user of the installed package, who runs its command line in an empty folder. */
 import { spawn } from 'node:child_process';
-import { readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { assert, expect, onTestFinished, vi } from 'vitest';
 import { patiently } from '../../support/patience.ts';
@@ -99,6 +99,7 @@ export class User {
 
   /** Writes an object as JSON, which is also YAML. */
   write(file: string, content: string | object): void {
+    mkdirSync(dirname(join(this.folder, file)), { recursive: true });
     writeFileSync(join(this.folder, file), typeof content === 'string' ? content : JSON.stringify(content));
   }
 }

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { walkModel } from '../../../../src/cli/verbs/results/ui-model.ts';
+import { blocksOf, readCases } from '../../../docs/pages.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { orrery, RecordingEngine } from '../../console.ts';
 
@@ -219,9 +220,9 @@ describe('orrery check', () => {
   });
 });
 
-describe('docs/guides/checking.md', () => {
-  it('shows a model that can be checked as it stands, and what comes of it', async () => {
-    const shown = /```ts\n(.*?)```/su.exec(readFileSync('docs/guides/checking.md', 'utf8'))![1]!;
+describe('a design without roles', () => {
+  it('fails with a lock that is taken in two steps, and passes with one step', async () => {
+    const shown = blocksOf(readCases('checking'), 'ts')[0]!;
     const file = join(temporaryFolder(), 'lock.ts');
     writeFileSync(file, shown);
     const [racing, atomic] = [await orrery(['check', file]), await orrery(['check', file, '--set', 'atomic=true'])];
