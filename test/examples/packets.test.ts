@@ -9,7 +9,7 @@ import { repositoryRoot } from '../tidy/sources.ts';
 const hooks = new URL('../../src/scenario/roles/orrery-imports.ts', import.meta.url);
 const preload = `data:text/javascript,${encodeURIComponent(`(await import(${JSON.stringify(hooks)})).resolveOrreryImports()`)}`;
 
-it.each(['systems/mixnet/sphinx', 'systems/tunnels/htx'])('docs/%s.md', (page) => {
+it.each(['reference/systems/mixnet', 'reference/htx'])('docs/%s.md', (page) => {
   const [, script, said] = /```js\n(.*?); \/\/ ([^\n]*)\n```/su.exec(
     readFileSync(join(repositoryRoot, 'docs', `${page}.md`), 'utf8'),
   )!;

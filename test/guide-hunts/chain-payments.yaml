@@ -1,6 +1,6 @@
 name: chain-payments
 about: >-
-  systems/chain/README.md, live.md and light-clients.md: the chain of `chain init` with three payers. One validator
+  systems/chain/README.md and live.md: the chain of `chain init` with three payers. One validator
   may die.
 nodes: { validator: 4, light-client: 3 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms }

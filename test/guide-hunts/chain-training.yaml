@@ -1,6 +1,6 @@
 name: chain-training
 about: >-
-  systems/chain/light-clients.md: a sponsor pays three contributors, of which two may leave for good.
+  systems/chain/README.md: a sponsor pays three contributors, of which two may leave for good.
 nodes: { validator: 4, sponsor: 1, contributor: 3, light-client: 1 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms }
 chainTraining: { model: bowl, dimensions: 8, rounds: 4 }

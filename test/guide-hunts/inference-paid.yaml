@@ -1,6 +1,6 @@
 name: inference-paid
 about: >-
-  systems/inference/receipts.md: two clients pay two servers on a ledger. One client may leave for good.
+  systems/inference/README.md: two clients pay two servers on a ledger. One client may leave for good.
 nodes: { validator: 1, layer-server: 2, inference-client: 2 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms }
 inference:

@@ -1,6 +1,6 @@
 name: inference-servers
 about: >-
-  systems/inference/README.md and placement.md: six servers divide a model, and one may leave for good. Requests
+  systems/inference/README.md: six servers divide a model, and one may leave for good. Requests
   outwait the faults.
 nodes: { layer-server: 6, inference-client: 1 }
 inference:

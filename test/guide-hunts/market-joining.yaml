@@ -1,6 +1,6 @@
 name: market-joining
 about: >-
-  systems/market/joining.md: the market of `chain init --market`. A stranger joins as a provider, and the first
+  systems/market/first-job.md: the market of `chain init --market`. A stranger joins as a provider, and the first
   provider leaves. An auditor may die.
 nodes: { validator: 4, requester: 1, provider: 2, auditor: 3 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms, steadyBlocks: true }

@@ -1,6 +1,6 @@
 name: market-leases
 about: >-
-  systems/market/first-job.md, data-leases.md and data-products.md: three requesters lease the rows of two clinics. One
+  systems/market/first-job.md and data-leases.md: three requesters lease the rows of two clinics. One
   clinic is lost for good, and two requesters may be. A turn has a tenth of its default blocks, a dispute a
   sixth, and the idle provider and auditors are left out.
 nodes: { validator: 1, requester: 3, owner: 2 }

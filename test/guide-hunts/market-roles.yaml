@@ -1,6 +1,6 @@
 name: market-roles
 about: >-
-  systems/market/roles.md: a market of rules 1 with the jobs of its scenario, and a second requester. A requester and
+  systems/market/README.md: a market of rules 1 with the jobs of its scenario, and a second requester. A requester and
   a provider may leave for good.
 nodes: { validator: 4, requester: 2, provider: 2, auditor: 3 }
 simplex: { steadyBlocks: true }

@@ -1,6 +1,6 @@
 name: peers-chat
 about: >-
-  systems/peers/chat.md and operations.md: three friends chat in one group.
+  systems/peers/README.md and operations.md: three friends chat in one group.
 nodes: { peer: 3 }
 sessions: { mode: ratchet }
 chat: { groups: 1, members: 3, messages: 5 }

@@ -1,6 +1,6 @@
 name: peers-discovery
 about: >-
-  systems/peers/discovery.md: a peer with a wrong address finds its contact, while seeds and peers fail.
+  systems/peers/operations.md: a peer with a wrong address finds its contact, while seeds and peers fail.
 nodes: { peer: 4 }
 sessions: { probeEvery: 1s, discovery: { seeds: [peer-00, peer-01] } }
 network: { profile: wan }

@@ -1,6 +1,6 @@
 name: tunnels-over-mesh
 about: >-
-  systems/tunnels/transport-manager.md and carrying.md: the second route of a tunnel crosses a mesh. The uplink dies.
+  systems/tunnels/README.md: the second route of a tunnel crosses a mesh. The uplink dies.
 nodes: { tunnel-client: 1, tunnel-server: 1, gateway: 2, phone: 3 }
 machines:
   - { tunnel-client: 0, phone: 0 }

@@ -1,6 +1,6 @@
 name: tunnels
 about: >-
-  systems/tunnels/README.md and transport-manager.md: two clients have two routes, of which one may close for good.
+  systems/tunnels/README.md: two clients have two routes, of which one may close for good.
 nodes: { tunnel-client: 2, tunnel-server: 1, gateway: 2 }
 tunnels:
   policy: cost-aware

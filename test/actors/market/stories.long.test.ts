@@ -74,7 +74,7 @@ test.each(['requester', 'provider', 'auditor'])(
 
 test('the first scenario of the manual passes', async () => {
   const [manual, seed] = [
-    readFileSync(new URL('../../../docs/systems/market/roles.md', import.meta.url), 'utf8'),
+    readFileSync(new URL('../../../docs/systems/market/README.md', import.meta.url), 'utf8'),
     drawSeed(),
   ];
   expect(

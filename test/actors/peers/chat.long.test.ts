@@ -139,7 +139,7 @@ test('a group goes on without a member whose vault has rotted', async () => {
 });
 
 const example = /```yaml\n(.*?)```/su.exec(
-  readFileSync(new URL('../../../docs/systems/peers/chat.md', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../../docs/systems/peers/README.md', import.meta.url), 'utf8'),
 )![1]!;
 
 test("the manual's example runs", async () => {

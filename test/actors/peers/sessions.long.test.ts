@@ -19,7 +19,7 @@ const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta
 const chaos = pathOf('../../../scenarios/sessions-chaos.yaml');
 const flood = pathOf('../../../scenarios/flood-of-identities.yaml');
 const example = /```yaml\n(name: .*?)```/su.exec(
-  readFileSync(pathOf('../../../docs/systems/peers/README.md'), 'utf8'),
+  readFileSync(pathOf('../../docs/further-cases/peers.md'), 'utf8'),
 )![1]!;
 
 describe.each([{ 'sessions.pattern': 'XX' }, { 'sessions.pattern': 'XK' }, { 'sessions.handshake': 'compatible' }])(

@@ -10,6 +10,7 @@ import type { Json } from '../../../src/apps/peers/routes.ts';
 import { servePeer } from '../../../src/apps/peers/serve-peer.ts';
 import type { History, Training } from '../../../src/apps/peers/views.ts';
 import { version as orreryVersion } from '../../../src/platform/version.ts';
+import { blocksOf } from '../../docs/pages.ts';
 import { plainClient } from '../../support/live/websocket-nodes.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { SocksServer } from '../../support/tunnels/socks-server.ts';
@@ -33,6 +34,7 @@ async function http<Result = Json>({ api, folder }: LivePeer, path: string, inpu
 
 it('the commands of the manual work as written', async () => {
   const manual = readFileSync(new URL('../../../docs/systems/peers/operations.md', import.meta.url), 'utf8');
+  const commands = blocksOf(manual, 'console').find((block) => block.includes('chat start'))!;
   const peers = { alice: await livePeer(), bob: await livePeer() };
   const model = join(temporaryFolder(), 'model');
   const values: Record<string, string> = {
@@ -40,7 +42,7 @@ it('the commands of the manual work as written', async () => {
     "'FINGERPRINT'": peers.bob.fingerprint,
     'model.safetensors': model,
   };
-  for (const [, name, line] of manual.matchAll(/^(alice|bob)\$ orrery peer (?!start)([^#\n]+)/gmu)) {
+  for (const [, name, line] of commands.matchAll(/^(alice|bob)\$ orrery peer (?!start)([^#\n]+)/gmu)) {
     const [verb, ...words] = line!
       .trim()
       .split(' ')

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Training } from '../../../src/apps/peers/views.ts';
+import { blocksOf } from '../../docs/pages.ts';
 import { eventually, livePeer } from './live-peers.ts';
 
 const manual = readFileSync(new URL('../../../docs/systems/peers/work.md', import.meta.url), 'utf8');
@@ -15,7 +16,7 @@ test.each(['hardened', 'compatible'])(
     await peers.alice.ask('key-exchange start --peer bob', peers.bob.invitation);
     await peers.bob.ask('key-exchange accept --name alice', peers.alice.fingerprint);
     await eventually(() => peers.alice.ask('key-exchange start --peer bob')).toMatchObject({ status: 'connected' });
-    for (const [, name, line] of manual.matchAll(/^(alice|bob)\$ orrery peer (.+)/gmu)) {
+    for (const [, name, line] of blocksOf(manual, 'console')[0]!.matchAll(/^(alice|bob)\$ orrery peer (.+)/gmu)) {
       await peers[name as 'alice'].ask(line!);
     }
     await eventually(async () => (await peers.alice.ask<Training>('training status')).round).toBeGreaterThan(1);

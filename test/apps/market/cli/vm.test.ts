@@ -21,7 +21,7 @@ const fit = 'examples/contracts/fit-line.asm --input [[0,1],[1,1],[2,1],[3,1]] -
 
 test('the examples of the manual print what it shows', async () => {
   const { vm } = project();
-  const manual = readFileSync(new URL('../../../../docs/systems/market/vm.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../../../docs/reference/topics/vm.md', import.meta.url), 'utf8');
   const shown = [...manual.matchAll(/^\$ orrery vm (.*)\n((?:(?!\$ |```).*\n)*)/gmu)];
   expect(shown).toHaveLength(5);
   for (const [, words, lines] of shown) {

@@ -1,5 +1,5 @@
 /**
- * The larger checks of examples/simplex.ts. docs/systems/chain/consensus.md has the command that visits three views
+ * The larger checks of examples/simplex.ts. docs/reference/systems/chain.md has the command that visits three views
  * whole.
  */
 import { expect, it } from 'vitest';

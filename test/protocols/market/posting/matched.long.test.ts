@@ -20,7 +20,7 @@ import { repositoryRoot } from '../../../tidy/sources.ts';
 
 const imagesFile = 't10k-images-idx3-ubyte.gz';
 const dataFolder = process.env['ORRERY_DATA']?.split(delimiter).find((one) => existsSync(join(one, imagesFile)));
-const manual = readFileSync(join(repositoryRoot, 'docs/systems/market/jobs.md'), 'utf8');
+const manual = readFileSync(join(repositoryRoot, 'docs/reference/topics/market-jobs.md'), 'utf8');
 
 /** Every fifth image trains the model, and another fifth scores it. */
 function readMnist() {

@@ -1,10 +1,10 @@
 /**
- * A slow interpreter that follows docs/systems/market/vm.md, on BigInt and plain lists. It imports nothing of the
+ * A slow interpreter that follows docs/reference/topics/vm.md, on BigInt and plain lists. It imports nothing of the
  * machine, and reads opcodes, operands and rates from that page's table.
  */
 import { readFileSync } from 'node:fs';
 
-export const manual = readFileSync(new URL('../../../../docs/systems/market/vm.md', import.meta.url), 'utf8');
+export const manual = readFileSync(new URL('../../../../docs/reference/topics/vm.md', import.meta.url), 'utf8');
 
 export interface Plain {
   readonly type: string;
