@@ -30,7 +30,6 @@ const withoutNotice = [
   'docs/gallery',
   'docs/reference',
   ':!docs/reference/programs.md',
-  ':!docs/reference/callers.md',
   ':!docs/reference/consents.md',
   ':!docs/reference/htx.md',
   ':!docs/reference/invitations.md',

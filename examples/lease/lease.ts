@@ -5,7 +5,7 @@
  * members of a network do, which has nothing to do with the lease. Each lending has a number of its
  * own, so that no node can mistake an old lease for a new one. With `lease.answer: beforeSaving` the
  * keeper makes the classic mistake: it lends before its save is acknowledged, and a crash in between
- * makes it lend the same number again. docs/guides/why.md asks why.
+ * makes it lend the same number again. docs/guides/failures.md asks why.
  */
 import {
   act,

@@ -15,6 +15,9 @@ interface PreparedGuide extends Departures {
   readonly prepare?: (reader: Reader, context: TestContext) => unknown;
 }
 
+const hospitals = 'learning/sites#A federation of hospitals';
+const policy = "learning/sites#A site's policy";
+
 const makeTable = (header: string, rows: number, cellsOf: (row: number) => unknown[]): string =>
   [header, ...Array.from({ length: rows }, (_, row) => cellsOf(row))].join('\n');
 
@@ -52,7 +55,7 @@ function replaceTrainer(reader: Reader): void {
 async function startGuardedSite(reader: Reader): Promise<void> {
   replaceTrainer(reader);
   reader.write('patients.csv', makePatients(300));
-  reader.write('policy.yaml', blocksOf(readGuide('learning/site-policy'), 'yaml')[0]!);
+  reader.write('policy.yaml', blocksOf(readGuide(policy), 'yaml')[0]!);
   await deploy(reader, 'hospitals.yaml --invite worker', 'bootstrap', 'client');
   await reader.run('node join net/invitations/worker-00.invitation --site patients.csv');
   await reader.start('node --config node.yaml').waitFor(/listening/u);
@@ -118,20 +121,24 @@ export const preparedGuides: Readonly<Record<string, PreparedGuide>> = {
     prepare: copyPackageBugs,
     rewrite: (line) => line.replace(/ && npm ci .*/u, '').replace(/\.yaml$/u, '$& --no-report'),
   },
-  'learning/accelerators': { filesOf: 'learning/evaluation', prepare: prepareDevice, rewrite: skipReport },
+  'learning/ways-of-training#GPUs': {
+    filesOf: 'learning/sites#Train at four sites',
+    prepare: prepareDevice,
+    rewrite: skipReport,
+  },
   'learning/data': { prepare: (reader) => reader.write('pets.csv', pets), rewrite: skipReport },
   // PyTorch is a download of gigabytes.
-  'learning/federation': {
+  [hospitals]: {
     prepare: (_, context) => ['pip', 'setuptools'].map((name) => needs(context, name)),
     rewrite: (line) => line.replace('torch opacus', '--no-index --no-deps --no-build-isolation --target python'),
   },
-  'learning/site-policy': { filesOf: 'learning/federation', prepare: startGuardedSite, awaited: /approve$/u },
-  'learning/statistics': { prepare: startFourSites },
-  'operate/joining': { filesOf: 'learning/federation', prepare: replaceTrainer },
+  [policy]: { filesOf: hospitals, prepare: startGuardedSite, awaited: /approve$/u },
+  'learning/sites#Find the scales of the columns': { prepare: startFourSites },
+  'operate/joining': { filesOf: hospitals, prepare: replaceTrainer },
   'operate/launch': withSmall(),
   'operate/node-api': { prepare: startValidator, rewrite: (line) => line.replace('4002', '$PORT'), awaited: /curl/u },
-  'operate/operating': { ...withSmall('aggregator'), varying: /0\.5 s/gu, awaited: /status/u },
-  'operate/outside-software': {
+  'operate/live#Status': { ...withSmall('aggregator'), varying: /0\.5 s/gu, awaited: /status/u },
+  'operate/outside-software#PostgreSQL': {
     prepare: startPostgres,
     rewrite: (line) => line.replace('localhost', () => "localhost:'$PORT'"),
     varying: /5432|2 processes/gu,
@@ -145,7 +152,7 @@ export const preparedGuides: Readonly<Record<string, PreparedGuide>> = {
     awaited: /status/u,
   },
   'operate/soak': { varying: /(?<=gossiper-)02|64\.8.*|60 s/gu },
-  'operate/trainings': {
+  'operate/joining#Further trainings': {
     filesOf: 'operate/live',
     prepare: (reader) => deploy(reader, 'small.yaml --invite worker', 'client'),
     awaited: /list/u,

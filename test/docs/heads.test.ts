@@ -13,11 +13,11 @@ test('heads.ts names a test for each guide that has commands', () => {
     .filter(([, text]) => readHead(text).commands.length > 0)
     .flatMap(([path]) => /^docs\/((?:start|guides|learning|operate)\/.*)\.md$/u.exec(path)?.[1] ?? []);
   const named = [followedGuides, continuingGuides, preparedGuides, otherGuides].flatMap((list) => Object.keys(list));
-  expect(named.toSorted()).toEqual(guides.toSorted());
+  expect(named.filter((guide) => !guide.includes('#')).toSorted()).toEqual(guides.toSorted());
   expect(Object.keys(followedGuides)).toEqual(expect.arrayContaining(Object.values(continuingGuides)));
   for (const [guide, file] of Object.entries(otherGuides)) {
     const source = readFileSync(join(repositoryRoot, 'test', file), 'utf8');
-    for (const part of ['readHead(', `docs/${guide}.md`]) expect(source).toContain(part);
+    for (const part of ['readHead(', `docs/${guide.split('#')[0]}.md`]) expect(source).toContain(part);
   }
 });
 
@@ -25,7 +25,7 @@ test('heads.ts names each guide of a system that begins with the run of a scenar
   const guides = [...readPages(repositoryRoot)]
     .filter(([, text]) => readHead(text).commands[0]?.line.includes('orrery run '))
     .flatMap(([path]) => /^docs\/(systems\/.*)(?<!README)\.md$/u.exec(path)?.[1] ?? []);
-  expect(guides).toContain('systems/chain/ledger');
+  expect(guides).toContain('systems/swarm/gossip-averaging');
   expect(Object.keys(followedSystemGuides)).toEqual(expect.arrayContaining(guides));
 });
 

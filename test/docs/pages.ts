@@ -16,13 +16,6 @@ export const readCases = (name: string): string =>
 export const readGuideWithCases = (name: string): string =>
   readFileSync(join(import.meta.dirname, `../../docs/guides/${name}.md`), 'utf8') + readCases(name);
 
-/** The section of a page that has this heading of the second level, with its subsections. */
-export function sectionOf(text: string, heading: string): string {
-  const section = text.split(/^(?=## )/mu).find((part) => part.startsWith(`## ${heading}\n`));
-  if (section === undefined) throw new Error(`The page has no section "${heading}".`);
-  return section;
-}
-
 export const proseOf = (text: string): string => text.replaceAll(/^ *```.*?^ *```/gmsu, '');
 
 export function blocksOf(text: string, language: string): string[] {

@@ -14,7 +14,8 @@ import { python } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { makeOnce } from '../tiers/made-once.ts';
 import { findMissingLines, mustSucceed, readFiles, readHead, readPlainWords, type ShownCommand } from './examples.ts';
-import { readPages, sectionOf } from './pages.ts';
+import { readPages } from './pages.ts';
+import { findSection } from './sections.ts';
 
 const pages = readPages(repositoryRoot);
 
@@ -22,7 +23,7 @@ const pages = readPages(repositoryRoot);
 export function readGuide(guide: string): string {
   const [path, heading] = guide.split('#');
   const text = pages.get(`docs/${path}.md`)!;
-  return heading === undefined ? text : sectionOf(text, heading);
+  return heading === undefined ? text : findSection(text, heading);
 }
 
 /** Where a test has to depart from a guide. */

@@ -1,8 +1,6 @@
 /** Commands that two pages show. One test runs such a command, and compares its output with both pages. */
-import { dirname } from 'node:path';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { readCommands, readHead, type ShownCommand } from './examples.ts';
-import { followedSystemGuides } from './heads.ts';
 import { readPages } from './pages.ts';
 
 const pages = readPages(repositoryRoot);
@@ -13,11 +11,6 @@ const listHeadLines = (guide: string): string[] =>
 /** The first pages of the systems, by their paths below docs without the ending. */
 export const firstPages: readonly string[] = [...pages.keys()].flatMap(
   (path) => /^docs\/(systems\/.*README)\.md$/u.exec(path)?.[1] ?? [],
-);
-
-/** The guides that begin with commands of their system's first page. try-it.long.test.ts follows them. */
-export const triedGuides: readonly string[] = Object.keys(followedSystemGuides).filter((guide) =>
-  listHeadLines(guide).every((line) => listHeadLines(`${dirname(guide)}/README`).includes(line)),
 );
 
 const ofReadme = readCommands(pages.get('README.md')!).map(({ line, shown }) => ({

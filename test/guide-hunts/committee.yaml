@@ -1,7 +1,7 @@
 name: committee
 about: >-
   Three aggregators and workers that keep state, as in systems/learning/README.md, operate/live.md,
-  learning/checkpoints.md and learning/strategies.md.
+  learning/ways-of-training.md.
 nodes: { bootstrap: 1, aggregator: 3, worker: 4, client: 1 }
 training: { model: bowl, dimensions: 8, rounds: 6, strategy: scaffold }
 committee: { checkpointEvery: 1 }

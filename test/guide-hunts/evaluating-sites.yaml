@@ -1,6 +1,6 @@
 name: evaluating-sites
 about: >-
-  Sites without masks under three aggregators, as in learning/flower-bridge.md, learning/data.md and learning/evaluation.md.
+  Sites without masks under three aggregators, as in learning/flower-bridge.md, learning/data.md and learning/sites.md.
 nodes: { bootstrap: 1, aggregator: 3, worker: 3, client: 1 }
 training:
   dataset: sites

@@ -1,6 +1,6 @@
 name: guarded-sites
 about: >-
-  Three sites with the policies of learning/site-policy.md, and two clients.
+  Three sites with the policies of learning/sites.md, and two clients.
 nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 2 }
 training:
   dataset: sites

@@ -1,6 +1,6 @@
 name: hospitals
 about: >-
-  The three sites with masks of learning/federation.md and operate/trainings.md.
+  The three sites with masks of learning/sites.md and operate/joining.md.
 nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
 training:
   dataset: sites

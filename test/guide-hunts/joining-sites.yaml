@@ -1,6 +1,6 @@
 name: joining-sites
 about: >-
-  A fourth site joins and another is removed, as in operate/joining.md and learning/federation.md.
+  A fourth site joins and another is removed, as in operate/joining.md and learning/sites.md.
 nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
 training:
   dataset: sites

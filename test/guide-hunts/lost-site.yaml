@@ -1,6 +1,6 @@
 name: lost-site
 about: >-
-  Four sites with masks, of which one may never return, as in learning/federation.md.
+  Four sites with masks, of which one may never return, as in learning/sites.md.
 nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
 training:
   dataset: sites

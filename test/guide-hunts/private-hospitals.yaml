@@ -1,6 +1,6 @@
 name: private-hospitals
 about: >-
-  The second training of learning/federation.md, which is also that of learning/privacy.md and learning/artifacts.md.
+  The second training of learning/sites.md, which is also that of learning/privacy.md.
 nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
 training:
   dataset: sites

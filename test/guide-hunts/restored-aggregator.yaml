@@ -1,7 +1,7 @@
 name: restored-aggregator
 about: >-
   One of three aggregators is restored from a backup, as in operate/recovery.md. The training continues an earlier
-  one, as in learning/checkpoints.md. A sole aggregator cannot be restored alone, because workers repeat no round.
+  one, as in learning/ways-of-training.md. A sole aggregator cannot be restored alone, because workers repeat no round.
 nodes: { bootstrap: 1, aggregator: 3, worker: 3, client: 1 }
 # two-rounds has the checkpoint and the model of the same training with `rounds: 2` and no faults.
 training: { model: bowl, dimensions: 8, strategy: fedprox, resume: two-rounds, rounds: 10 }

@@ -1,7 +1,7 @@
 name: restored-registrar
 about: >-
   The registrar and the sites come back from backups while sites join and trainings follow each other, as in
-  operate/joining.md and operate/trainings.md. A restore may fail a training, but the queue must go on.
+  operate/joining.md. A restore may fail a training, but the queue must go on.
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4 }
 invite: worker
 training: { model: bowl, rounds: 3, quorum: 50% }

@@ -1,6 +1,6 @@
 name: robust-compressed
 about: >-
-  A rule that needs every update, as in learning/robust-learning.md, with the updates of learning/compression.md.
+  A rule that needs every update, as in learning/robust-learning.md, with the updates of learning/ways-of-training.md.
 nodes: { bootstrap: 1, aggregator: 3, worker: 5, client: 1 }
 training: { model: bowl, dimensions: 8, rounds: 5, aggregate: trimmed-mean, byzantine: 1, compression: int8 }
 network: { profile: wan, latency: 150ms }

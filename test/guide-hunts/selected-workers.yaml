@@ -1,6 +1,6 @@
 name: selected-workers
 about: >-
-  The selection and early stopping of systems/learning/rounds.md.
+  The selection and early stopping of learning/ways-of-training.md.
 nodes: { bootstrap: 1, aggregator: 3, worker: 6, client: 1 }
 training:
   model: bowl

@@ -1,6 +1,6 @@
 name: statistics
 about: >-
-  The statistics of columns of learning/statistics.md.
+  The statistics of columns of learning/sites.md.
 nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
 training:
   dataset: sites

@@ -1,6 +1,6 @@
 name: stopped-training
 about: >-
-  The coordinator stops a training of sites, as in operate/trainings.md.
+  The coordinator stops a training of sites, as in operate/joining.md.
 nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
 training:
   dataset: sites

@@ -5,7 +5,8 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
-import { readCases, sectionOf } from '../docs/pages.ts';
+import { readCases } from '../docs/pages.ts';
+import { findSection } from '../docs/sections.ts';
 import { orrery } from '../end-to-end/orrery-process.ts';
 import { followProgramReadme, type Orrery } from '../support/guided-pages.ts';
 import { orreryHere } from '../support/orrery-here.ts';
@@ -32,7 +33,7 @@ const orreryHereIn =
 test('the commands of the guide print what it says', async () => {
   const guide = readFileSync(join(repositoryRoot, 'docs/guides/programs.md'), 'utf8');
   // services/guide.long.test.ts follows that section.
-  const page = guide.replace(sectionOf(guide, 'A service with its database'), '') + readCases('programs');
+  const page = guide.replace(findSection(guide, 'A service with its database'), '') + readCases('programs');
   const blocks = page.matchAll(/^```\w+\n(?:\/\/|#) (\S+)\n(.*?)^```/gmsu);
   const run = orreryHereIn(folderWith(Object.fromEntries(Array.from(blocks, ([, name, text]) => [name!, text!]))));
   const commands = [...page.matchAll(/^npx orrery (.+?) {2}# (.+)$/gmu)];

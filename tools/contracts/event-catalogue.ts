@@ -119,7 +119,7 @@ function fieldWords({ properties = {}, required = [] }: JsonSchema): string {
 
 const head = `# Events
 
-\`npm run freeze\` generates this page. It lists the observations that have a schema: the events of [the ledger](../systems/chain/ledger.md) and
+\`npm run freeze\` generates this page. It lists the observations that have a schema: the events of [the ledger](../systems/chain/README.md#the-ledger) and
 [the market](../systems/market/README.md), and those of tunnels and of Flower apps. \`orrery export --format jsonl\` writes a run's observations.
 [schemas/events.v1.json](../../schemas/events.v1.json) has each version's JSON Schema, with one value and its canonical CBOR bytes.
 

@@ -47,7 +47,7 @@ export const combinationsPage = (): string => `# Combinations of options
 <!-- \`npm run reference\` writes this page from learning-options.ts and features.ts in tools/reference. -->
 
 Any two options of a [way of training](../learning/ways-of-training.md) work together, unless [the pair is refused](#refused-pairs) before the run.
-\`npm test -- test/ml/pairs\` tries every pair on a model with [each kind of tensor](../learning/models.md#kinds-of-tensor):
+\`npm test -- test/ml/pairs\` tries every pair on a model with [each kind of tensor](topics/training-data.md#kinds-of-tensor):
 
 - All weights are finite, and trained tensors move.
 - Frozen tensors stay bit for bit, variances stay positive, and counters are whole.
@@ -90,7 +90,7 @@ ${table(['feature', 'with', 'the message says', 'instead', '`run`', '`deploy`'],
 
 ## Time-outs that follow from a carrier
 
-A key is [raised](../guides/machines.md#time-outs) only where the messages that it waits for are carried, or cross a [slow line](../learning/evaluation.md#time-outs). Only a carrier refuses one.
+A key is [raised](../guides/machines.md#time-outs) only where the messages that it waits for are carried, or cross a [slow line](topics/sites.md#time-outs). Only a carrier refuses one.
 
 ${timeoutsTable()}
 

@@ -15,7 +15,7 @@ A node gives a code when it rejects a message, declines a call, or cannot send o
 \`why\`, in logs as \`turned away: CODE\`, in the metric \`orrery_rejected_total\`, and as \`declined\` or \`reason\` in
 JSON. Under faults, many are normal. A code may have a meaning in each of several systems.
 
-Other pages have [HTTP errors](../operate/node-api.md#errors), [traps of contracts](../systems/market/vm.md#traps) and
+Other pages have [HTTP errors](../operate/node-api.md#errors), [traps of contracts](topics/vm.md#traps) and
 [HTX's close codes](htx.md#close-codes).`;
 
 /** Meanings by subject and code. A key may list several codes, separated by spaces. */

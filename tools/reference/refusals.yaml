@@ -46,7 +46,7 @@ Messages and disks:
 Vaults and sessions:
   badKey: a key has the wrong length, or gives no shared secret
   badSlot slotUsed: the slot of a signed statement is invalid, or another statement was signed for it
-  entryTooLarge vaultFull: an entry or the whole vault would exceed [its limit](../guides/vault.md#limits)
+  entryTooLarge vaultFull: an entry or the whole vault would exceed [its limit](topics/vault.md#limits)
   laterFormat: a later Orrery wrote the stored data
   nonceExhausted: the session's key has used all its nonces
   notAuthentic: the bytes were altered, or sealed with another key
@@ -73,7 +73,7 @@ Invitations and trainings:
   invitationSpent: the invitation was used before
   needsCarrier: the node cannot be invited with this network's carrier; the message says why
   needsForce: the training stops only with `--force`
-  hasSpareKeys keyUsed: the roster has other [spare keys](topics/replacing-keys.md#the-registrars-key) already, or one of those given is not new
+  hasSpareKeys keyUsed: the roster has other [spare keys](topics/recovery.md#the-registrars-key) already, or one of those given is not new
   noSpareKeys otherRecoveryKey: the roster has no spare key left, or its spare keys belong to another recovery key
   nodeNeeded: the network cannot go on without the node that was to be removed
   noInvitation: the node has no invitation of this network
@@ -138,7 +138,7 @@ Inference:
   forgedSignature: a receipt's signature does not hold
   inflatedReceipt: the receipt claims more work or pay than is due
   malformedResult: a server's result has the wrong size
-  noCredit: too much of this client's work is [unsigned or unpaid](../systems/inference/receipts.md#credit)
+  noCredit: too much of this client's work is [unsigned or unpaid](systems/inference.md#credit-and-settlement)
   notALayerServer unknownServer: the node is no known layer server
   notHeld weightsNotHeld: the server does not hold these layers or weights
   otherClient otherServer otherShare otherWork: the receipt names another party or other work
@@ -267,7 +267,7 @@ Data leases:
   ownerNotStaked: the owner lacks its stake
   personalStart: the first weights have learned from personal rows, so the model would not be private, and `requirePrivate` is not false
   priceChanged priceTooHigh: the product's price is another one, or above the requester's limit
-  productBusy tooManyLeases tooManyPersons tooManyProducts: a [limit](../systems/market/data-leases.md#limits) of the product, the requester or the owner is reached
+  productBusy tooManyLeases tooManyPersons tooManyProducts: a [limit](topics/data-leases.md#limits) of the product, the requester or the owner is reached
   restored: a restored owner enrols no person
   starting: the owner has not read its products yet; try again
   tooLate unfitPart: an owner's model came too late for a joint round, or does not fit it
@@ -303,7 +303,7 @@ Tunnels:
   malformedTicket unknownTicketKey: the ticket has the wrong form, or is for another key
   replayedTicket replayWindowFull tooManyTickets: the ticket was used, the server remembers no more, or a network presents them too fast
   tooManyFlows tooManyStreams: the limit `flowsMax`, or `streamsMax`, is reached
-  oneRoute noSecondRoute lowBattery: the reason why a [redundant tunnel](../systems/tunnels/redundancy.md) sends on only one route
+  oneRoute noSecondRoute lowBattery: the reason why a [redundant tunnel](systems/tunnels.md#redundancy) sends on only one route
 Carriers of tunnels:
   bad-options: the route's settings are invalid
   bad-ticket no-ticket unknown-session: a request has no valid ticket or session, and sees the decoy site
@@ -312,7 +312,7 @@ Carriers of tunnels:
   refused: the decoy answered; the ticket or path is wrong, or the server is full
   timed-out unreachable: the dial took too long, or reached no server
   too-large too-slow: a request exceeds its size or its time
-  too-many-attempts too-many-connections too-many-sessions: a [limit](../systems/tunnels/carriers.md#limits) of the server is reached
+  too-many-attempts too-many-connections too-many-sessions: a [limit](systems/tunnels.md#limits-of-a-route) of the server is reached
   wrong-certificate: the server's certificate is not trusted for this host
 Mixnet:
   badAnnouncement notTheDirectory: a node announces another's key, or a list of keys does not come from the directory

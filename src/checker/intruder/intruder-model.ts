@@ -1,6 +1,6 @@
 /**
  * A system of real roles whose network is an intruder after Dolev and Yao, as a Model of the checker. See
- * docs/guides/intruder.md.
+ * docs/guides/checking.md.
  */
 import { propertiesOf } from '../actors/actor-model.ts';
 import { CheckRefused } from '../actors/refused.ts';

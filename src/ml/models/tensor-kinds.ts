@@ -1,5 +1,5 @@
 /**
- * What a training may do to each kind of tensor (docs/learning/models.md). Every way of training ends a step with
+ * What a training may do to each kind of tensor (docs/reference/topics/training-data.md). Every way of training ends a step with
  * `settleTensors`.
  *
  * A tensor with `trainable: false` and no kind may be frozen or a statistic. It is treated in a way that is right for

@@ -2,7 +2,7 @@
  * What a strategy is: pure functions that run before and after a worker's training, and at the server's step.
  *
  * Every vector has one number for each parameter of the model. A function gets copies, which it may change. The
- * built-in strategies (built-in.ts) and users' strategies have the same form, which docs/learning/strategies.md
+ * built-in strategies (built-in.ts) and users' strategies have the same form, which docs/reference/topics/algorithms.md
  * describes. A user's strategy may instead have the form of two-functions.ts.
  */
 import { isObject } from '../../kernel/user-code/user-calls.ts';

@@ -4,7 +4,7 @@
  * No fixed decay suits both: one that keeps the network from fitting noise also suppresses real interactions.
  * A strong decay keeps the weights small as long as only noise pulls at them, whereas a real pattern makes them grow
  * nevertheless. So the decay rises with the loss, which estimates the noise, and falls as the weights grow. It reads no
- * held-out row. docs/reference/topics/table-defaults.md has the measurements behind the constants.
+ * held-out row. docs/reference/topics/sites.md has the measurements behind the constants.
  */
 import type { Dataset } from '../data/dataset.ts';
 import { tensorsOf, type DataModel } from '../models/models.ts';

@@ -3,7 +3,7 @@
  * of steps.
  *
  * Values have the format of journals (platform/json-value): bytes and numbers that JSON lacks become
- * `{"$bytes": …}` and `{"$number": …}`. docs/guides/exports.md lists the fields.
+ * `{"$bytes": …}` and `{"$number": …}`. docs/reference/topics/run-files.md lists the fields.
  */
 import type { Value } from '../../kernel/codec.ts';
 import { ascii, literals, Output } from '../../platform/output.ts';

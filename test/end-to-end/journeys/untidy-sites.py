@@ -52,7 +52,7 @@ def export(*folders):
 
 
 def is_held_out(visits):
-    """The rule of docs/learning/site-policy.md."""
+    """The rule of docs/learning/sites.md."""
     ids = sorted(set(visits.patient_id), key=lambda name: hashlib.sha256(name.encode()).digest())
     return visits.patient_id.isin(ids[: round(0.2 * len(ids))])
 

@@ -3,14 +3,14 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { readHead } from '../../docs/examples.ts';
-import { sectionOf } from '../../docs/pages.ts';
+import { findSection } from '../../docs/sections.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
 /** npm takes the versions of this day, so that no later release changes a test. Change it with any line below. */
 const versionsDate = '2026-12-31';
 
 /** The section of the manual that tests a starter project. */
-export const serviceGuide: string = sectionOf(
+export const serviceGuide: string = findSection(
   readFileSync(join(repositoryRoot, 'docs/guides/programs.md'), 'utf8'),
   'A service with its database',
 );

@@ -15,7 +15,7 @@ const messages = protocol('averaging', {
   observations: { trained: { round: Count }, averaged: { round: Count } },
 });
 
-// Every run holds the roles to what is declared here. More: node_modules/orrery/docs/learning/laws.md.
+// Every run holds the roles to what is declared here. More: node_modules/orrery/docs/learning/algorithms.md.
 export const averaging = learning(messages, {
   learners: 'learner', // These nodes share the training rows.
   updates: 'Update', // An attack under `wrap` changes this message.

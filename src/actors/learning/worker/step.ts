@@ -1,5 +1,5 @@
 /**
- * The step through which the worker's actions read its context and act. docs/guides/charts.md explains such steps.
+ * The step through which the worker's actions read its context and act. docs/guides/roles.md explains such steps.
  *
  * To add a message, such as `StatusRequested`, which a worker answers with `StatusReported`:
  *

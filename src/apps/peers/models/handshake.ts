@@ -1,5 +1,5 @@
 /**
- * The role `peer`, as it is deployed, with an intruder for a network. docs/guides/intruder.md lists the results.
+ * The role `peer`, as it is deployed, with an intruder for a network. docs/reference/topics/model-checking.md lists the results.
  *
  * Peers accept strangers, and their rate limits, deadlines and memory of past handshakes are off, so the cryptography
  * stands alone.

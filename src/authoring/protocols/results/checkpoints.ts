@@ -1,6 +1,6 @@
 /**
  * How a protocol makes checkpoints of a run from its observations. The run writes them into its folder
- * (docs/learning/checkpoints.md).
+ * (docs/learning/ways-of-training.md).
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';

@@ -184,7 +184,7 @@ export function describeApproval(loaded: LoadedScenario): string[] {
     "A site runs your code only with its owner's approval, so send each owner the scenario and its code. The owner runs",
     '`orrery privacy review SCENARIO`, reads the code, copies the line `roles` into policy.yaml in the folder of its data,',
     'and names that folder with `site` in node.yaml. For a trainer alone, the owner can name its command with --trainer.',
-    'The guide is node_modules/orrery/docs/learning/own-sites.md.',
+    'The guide is node_modules/orrery/docs/learning/sites.md.',
   ];
 }
 

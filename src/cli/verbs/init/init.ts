@@ -68,7 +68,7 @@ function initService(given: string, project: Project, terminal: Surroundings['te
   const isKept = lstatSync(resolve(given, file), { throwIfNoEntry: false }) !== undefined;
   const told = [
     ...(isKept ? [`For a new draft, move ${file} away.`] : notes),
-    'The guide is node_modules/orrery/docs/guides/services.md. Your .gitignore should list runs/',
+    'The guide is node_modules/orrery/docs/guides/programs.md. Your .gitignore should list runs/',
   ];
   return writeFiles(
     given,

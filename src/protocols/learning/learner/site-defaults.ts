@@ -1,5 +1,5 @@
 /**
- * How sites learn from tables. docs/reference/topics/table-defaults.md compares these defaults with training on pooled
+ * How sites learn from tables. docs/reference/topics/sites.md compares these defaults with training on pooled
  * rows.
  */
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';

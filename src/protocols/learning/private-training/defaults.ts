@@ -1,6 +1,6 @@
 /**
  * How sites learn from tables under `privacy`, and when they have too few persons for that.
- * docs/learning/privacy.md has the measurements behind these numbers.
+ * docs/reference/topics/privacy.md has the measurements behind these numbers.
  *
  * Noise moves each weight in a random walk, whose length grows with the rate and falls with a site's persons. The key
  * `privacy.drift` bounds that length. A coordinator does not know the sites' sizes when it prepares a training, so each

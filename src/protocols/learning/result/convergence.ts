@@ -1,7 +1,6 @@
 /**
  * Warns of a model that is probably worse than one trained on the pooled rows, judging by the metrics that sites have
- * reported. docs/learning/tables.md explains these warnings, and docs/reference/topics/table-defaults.md says on which
- * tables they appear.
+ * reported. docs/reference/topics/training-results.md explains these warnings.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isTableFormat } from '../../../ml/data/own-options.ts';

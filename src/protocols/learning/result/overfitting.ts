@@ -1,6 +1,6 @@
 /**
  * Warns of a model that has fitted the noise of its training rows, and says where held-out rows have chosen a round.
- * docs/learning/tables.md explains the warning.
+ * docs/reference/topics/training-results.md explains the warning.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { EarlyStopping } from '../training/early-stopping.ts';

@@ -1,5 +1,5 @@
 /**
- * The key `training.statistics`: rounds that sum statistics over the rows of all sites (docs/learning/statistics.md).
+ * The key `training.statistics`: rounds that sum statistics over the rows of all sites (docs/learning/sites.md).
  *
  * They are a training whose model holds sums, so masks, budgets, restarts and delivery are those of any training.
  */

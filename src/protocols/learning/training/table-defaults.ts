@@ -1,6 +1,6 @@
 /**
  * How federated rounds learn from the tables of sites.
- * docs/reference/topics/table-defaults.md has the measurements.
+ * docs/reference/topics/sites.md has the measurements.
  *
  * One gradient a round with Adam at the server learns as well as these defaults. It is not used, because an aggregator
  * can recover most rows of a small site from such updates.

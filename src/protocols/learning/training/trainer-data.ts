@@ -1,4 +1,4 @@
-/** The options of a training with `dataset: trainer`, whose samples stay in the trainer (docs/learning/datasets.md). */
+/** The options of a training with `dataset: trainer`, whose samples stay in the trainer (docs/learning/trainers.md). */
 import * as Schema from 'effect/Schema';
 import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';

@@ -176,7 +176,7 @@ class Assembler {
 }
 
 const namesAdvice = `begin with a letter, and use up to ${nameCharactersMax} letters, digits, "_", "." and "-"`;
-const listAdvice = 'docs/systems/market/vm.md lists them';
+const listAdvice = 'docs/reference/topics/vm.md lists them';
 
 function operandInWords({ operand }: InstructionKind): string {
   if (operand === 'integer') return 'an integer';

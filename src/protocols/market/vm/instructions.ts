@@ -1,4 +1,4 @@
-/** The instruction set of version 1, with its prices. docs/systems/market/vm.md defines what each instruction does. */
+/** The instruction set of version 1, with its prices. docs/reference/topics/vm.md defines each instruction. */
 import { elementTypes } from './tensors.ts';
 
 /** The operands that are one word of a list. Bytecode holds the word's index in one byte. */

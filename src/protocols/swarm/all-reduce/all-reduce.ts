@@ -1,5 +1,5 @@
 /**
- * All-reduce as a pure module that a role embeds. docs/systems/swarm/all-reduce.md describes the protocol.
+ * All-reduce as a pure module that a role embeds. docs/systems/swarm/README.md describes the protocol.
  *
  * The role passes each input to `stepAllReduce`, issues the commands, and gives it `wake` at the time that
  * `allReduceWakeUs` names. Every beginning ends in one outcome, unless the role abandons it. The role goes on passing

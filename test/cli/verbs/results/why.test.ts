@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { engine } from '../../../../src/cli/built-in-engine.ts';
-import { sectionOf } from '../../../docs/pages.ts';
+import { findSection } from '../../../docs/sections.ts';
 import { leaseFile, lentTwice } from '../../../support/bugs/lease-run.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { orrery, type Ended } from '../../console.ts';
@@ -42,7 +42,7 @@ describe('a scenario that fails', () => {
 
   it('prints what the guide shows, and tests no fault with --seconds 0', async () => {
     const guide = readFileSync(new URL('../../../../docs/guides/failures.md', import.meta.url), 'utf8');
-    const shown = /```console\n.*?\n(.*?)\n```/su.exec(sectionOf(guide, 'Asking why'))![1]!.split('\n');
+    const shown = /```console\n.*?\n(.*?)\n```/su.exec(findSection(guide, 'Asking why'))![1]!.split('\n');
     const { results } = await why(...failing);
     expect(shown.filter((line) => line !== '…' && !results.includes(line))).toEqual([]);
     expect((await why(...failing, '--seconds', '0')).results).toContain('1 of 1 fault not tested: give more --seconds');

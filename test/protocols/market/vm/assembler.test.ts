@@ -44,7 +44,7 @@ test.each([
   ['PUSH 1', '1:1: "PUSH" is not an instruction; did you mean "push"?'],
   ['# hi', '1:1: "#" is not an instruction; comments begin with ";"'],
   ['//hi', '1:1: "//hi" is not an instruction; comments begin with ";"'],
-  ['convolve', '1:1: "convolve" is not an instruction; docs/systems/market/vm.md lists them'],
+  ['convolve', '1:1: "convolve" is not an instruction; docs/reference/topics/vm.md lists them'],
   ['again: jump agian', '1:13: there is no label "agian"; did you mean "again"?'],
   ['store weights\nload weight', '2:6: the local "weight" is never stored; did you mean "weights"?'],
   ['load 256', '1:6: a program has 256 locals'],

@@ -1,5 +1,6 @@
 /**
- * The laws of training, and what the author of a protocol can declare about them. docs/learning/laws.md explains both.
+ * The laws of training, and what the author of a protocol can declare about them.
+ * docs/reference/topics/algorithms.md explains both.
  *
  * A *law* is an invariant that holds only for some protocols. A hunt learns from runs without faults which laws apply.
  */
