@@ -15,7 +15,9 @@ const followedSections: Readonly<Record<string, Preparation>> = {
   },
   'guides/hunting#Coverage': {},
   'guides/hunting#Guided search': { setUp: 'cp "$CHECKOUT"/test/canaries/small/two-phase/* .' },
-  'guides/hunting#Hunts over many machines': { filesOf: 'learning/ways-of-training#Selecting workers and stopping early' },
+  'guides/hunting#Hunts over many machines': {
+    filesOf: 'learning/ways-of-training#Selecting workers and stopping early',
+  },
   'guides/machines#Devices': {},
   'guides/runs#Exporting a run': { filesOf: 'start/first-role', setUp: 'npx orrery run ping.yaml --no-report' },
 };

@@ -135,7 +135,8 @@ export function addGuardsToLibrary<Plain extends Library>(library: Plain, learne
   const guards: Omit<Library, 'tasks'> = {
     completeRole: (role) => (role.name === learners ? completeLearnerRole(role, library) : role),
     hideOptions: hideRows,
-    whyOnlyJobs: (context) => findGuard(context) && `${onlyJobs}: write a job of your own, as docs/learning/algorithms.md says`,
+    whyOnlyJobs: (context) =>
+      findGuard(context) && `${onlyJobs}: write a job of your own, as docs/learning/algorithms.md says`,
     ignore(step, end) {
       // A site's refusal is no bug of the role. Without a handler, the site is as silent as one that is down.
       const isRefusal = findGuard(step.state)?.refusals.includes(String(end['reason'])) === true;
