@@ -18,6 +18,30 @@ type CountedRun = Pick<WholeRun, 'failures' | 'isHeldTo'> & {
 
 const curvePointsMax = 200;
 
+/** How the situations of a search grow with its runs. The points are thinned out whenever there are too many. */
+export class SituationCurve {
+  #points: SearchTally['curve'] = [];
+  #runsPerPoint = 1;
+
+  add(runs: number, situations: number): void {
+    if (this.#isKept(runs, this.#points.at(-1)?.runs)) this.#points = [...this.#points, { runs, situations }];
+    while (this.#points.length >= curvePointsMax) {
+      this.#runsPerPoint *= 2;
+      this.#points = this.#points.filter((point, index, points) => this.#isKept(point.runs, points[index - 1]?.runs));
+    }
+  }
+
+  /** The curve up to this last point. */
+  endAt(runs: number, situations: number): SearchTally['curve'] {
+    return [...this.#points.filter((point) => point.runs < runs), { runs, situations }];
+  }
+
+  /** The start is kept, and the first point to reach each multiple of `#runsPerPoint`. */
+  #isKept(runs: number, runsBefore = 0): boolean {
+    return runs === 0 || Math.floor(runs / this.#runsPerPoint) > Math.floor(runsBefore / this.#runsPerPoint);
+  }
+}
+
 /** The counters of one search. `addRun` ends the current run, to which the other `add…` methods refer. */
 export class Counts {
   runs = 0;
@@ -41,8 +65,7 @@ export class Counts {
   /** The indexes of the known failures that the current run has met. */
   readonly #knownNow = new Set<number>();
   #wholeRunEvidence: Evidence;
-  #curve: { runs: number; situations: number }[] = [];
-  #runsPerPoint = 1;
+  readonly #curve = new SituationCurve();
   #firstUnconfirmed = '';
 
   constructor(scenario: ResolvedScenario, registry: Registry, kinds: readonly string[]) {
@@ -64,7 +87,7 @@ export class Counts {
 
   /** Begins the curve at the situations of a corpus. */
   beginWith(situations: number): void {
-    if (situations > 0) this.#curve.push({ runs: 0, situations });
+    if (situations > 0) this.#curve.add(0, situations);
   }
 
   /** Counts a run that has ended. `situations` is the total of situations after it. */
@@ -74,11 +97,7 @@ export class Counts {
     this.#judgedNow.clear();
     for (const place of this.#knownNow) this.#knownRuns.set(place, (this.#knownRuns.get(place) ?? 0) + 1);
     this.#knownNow.clear();
-
-    if (this.runs % this.#runsPerPoint === 0) this.#curve.push({ runs: this.runs, situations });
-    if (this.#curve.length < curvePointsMax) return;
-    this.#runsPerPoint *= 2;
-    this.#curve = this.#curve.filter(({ runs }) => runs % this.#runsPerPoint === 0);
+    this.#curve.add(this.runs, situations);
   }
 
   /** Notes the known failures that the current run has met, by their places in the list. */
@@ -146,7 +165,7 @@ export class Counts {
       firstUnconfirmed: this.#firstUnconfirmed,
       faultsMax,
       situations,
-      curve: [...this.#curve.filter((point) => point.runs < runs), { runs, situations }],
+      curve: this.#curve.endAt(runs, situations),
       faultKinds: structuredClone(Object.fromEntries(this.#faultKinds)),
       sometimes: Object.fromEntries(this.#sometimes.map((name) => [name, this.#countJudged(name)])),
       idleFaults: [...this.#idleFaults],

@@ -1,11 +1,11 @@
 /** Joins the reports of the lanes of one search. Pure. A report that comes twice changes nothing. */
 import { sumEvidence } from '../../results/evidence.ts';
+import { SituationCurve } from '../../search/counts.ts';
 import type { SearchTally } from '../../search/types.ts';
 import type { LaneReport } from './lane-messages.ts';
 
 /** The union counts at most this many situations, which take about 200 MB. */
 export const situationsMax = 4_000_000;
-const curvePointsMax = 200;
 const severalLanes = -1;
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
@@ -25,9 +25,7 @@ export class MergedTally {
   /** For each situation, the only lane that has met it, or `severalLanes`. */
   readonly #metBy = new Map<number, number>();
   #sharedSituations = 0;
-  #curve: SearchTally['curve'] = [];
-  /** The least distance between two points of the curve. */
-  #curveStepRuns = 1;
+  readonly #curve = new SituationCurve();
 
   /** Returns false for a report that is behind an earlier one, as those of a lane that has begun again are. */
   add(lane: number, report: Pick<LaneReport, 'tally' | 'situations' | 'processorSeconds'>): boolean {
@@ -35,7 +33,7 @@ export class MergedTally {
     for (const situation of situations) this.#meet(lane, situation);
     if (tally.runs < (this.#lanes.get(lane)?.tally.runs ?? 1)) return false;
     this.#lanes.set(lane, { tally, processorSeconds });
-    this.#extendCurve();
+    this.#curve.add(this.runs, this.situations);
     return true;
   }
 
@@ -74,7 +72,7 @@ export class MergedTally {
       })),
       situations,
       situationsMetOnce: Math.min(sum(this.#all('situationsMetOnce')), situations - this.#sharedSituations),
-      curve: [...this.#curve.filter((point) => point.runs < runs), { runs, situations }],
+      curve: this.#curve.endAt(runs, situations),
       faultsMax: Math.max(0, ...this.#all('faultsMax')),
       faultKinds: joined(this.#all('faultKinds'), (counts) => ({
         there: sum(counts.map(({ there }) => there)),
@@ -105,14 +103,5 @@ export class MergedTally {
       this.#metBy.set(key, severalLanes);
       this.#sharedSituations += 1;
     }
-  }
-
-  #extendCurve(): void {
-    const { runs, situations } = this;
-    if (runs - (this.#curve.at(-1)?.runs ?? 0) < this.#curveStepRuns) return;
-    this.#curve = [...this.#curve, { runs, situations }];
-    if (this.#curve.length < curvePointsMax) return;
-    this.#curve = this.#curve.filter((_, index) => index % 2 === 0);
-    this.#curveStepRuns = runs / this.#curve.length;
   }
 }
