@@ -1,5 +1,6 @@
 /** How a parameter server ends a training: after its last round, or early and with a reason. */
 import { deviceFailed } from '../../kernel/node/tasks.ts';
+import { stopTraining } from '../../protocols/learning/learner/coordinator.ts';
 import { taskFailed } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import * as sites from './server-sites.ts';
@@ -10,7 +11,7 @@ const roundOf = ({ model }: Server): number => (model?.version ?? 0) + 1;
 
 function noteStop(step: ServerStep, reason: string): void {
   const round = roundOf(step.state);
-  sites.keepStopReason(step, reason);
+  if (step.state.coordinator !== undefined) stopTraining(step, reason);
   step.observe('parameter-server-stopped', { round, words: `the server stopped in round ${round}: ${reason}` });
 }
 
@@ -26,19 +27,19 @@ export function noteDivergence(step: ServerStep): void {
 
 /** Observes that the training has reached its last round, or why it has not. */
 export function finish(step: ServerStep): void {
-  const stopped = step.state.attendance?.ending.stopped;
-  if (stopped === undefined) step.observe('parameter-server-finished', {});
+  const stopped = step.state.coordinator?.stopped ?? null;
+  if (stopped === null) step.observe('parameter-server-finished', {});
   else noteStop(step, stopped);
 }
 
 /** Answers a worker that still asks after the end of the training. */
 export function dismissSender(step: ServerStep, { from }: EventOf<'ResultQueried'>): void {
-  if (step.state.attendance === undefined) step.send(from, { kind: 'AssignmentsEnded' });
-  else sites.pollLateSite(step, from);
+  if (step.state.coordinator === undefined) step.send(from, { kind: 'AssignmentsEnded' });
+  else sites.sendPoll(step, [from]);
 }
 
 /** Tells all workers that the training has ended. Sites get the last model instead. */
 export function dismiss(step: ServerStep): void {
-  if (step.state.attendance !== undefined) return sites.deliverLastModel(step);
+  if (step.state.coordinator !== undefined) return sites.deliverLastModel(step);
   for (const worker of learnersOf(step.state.options)) step.send(worker, { kind: 'AssignmentsEnded' });
 }

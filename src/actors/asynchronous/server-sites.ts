@@ -2,55 +2,34 @@
  * What a parameter server adds in a training with sites, noise or consents. It polls the sites, and so learns which are
  * alive, which train no more, and what they have measured. It sends them the models to evaluate, and the last one.
  */
-import type { PrivacySpending } from '../../authoring/protocols/results/artifacts.ts';
-import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { AsynchronousOptions } from '../../protocols/asynchronous/options.ts';
 import { endingIn, endingKey, type Ending } from '../../protocols/asynchronous/records.ts';
-import {
-  describeLackOfSites,
-  isExpected,
-  sitesAbsent,
-  type LeftOutReason,
-} from '../../protocols/learning/learner/attendance.ts';
-import { observeFinalModel, siteRefused, type FinalModel } from '../../protocols/learning/learner/delivery.ts';
+import { isExcluded } from '../../protocols/learning/learner/attendance.ts';
+import * as coordination from '../../protocols/learning/learner/coordinator.ts';
+import { coordinatorOf, type KnownSite } from '../../protocols/learning/learner/coordinator.ts';
+import { observeFinalModel } from '../../protocols/learning/learner/delivery.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
-import {
-  addSiteReport,
-  hasReported,
-  poolReports,
-  roundPooled,
-  type ReportsBySite,
-} from '../../protocols/learning/learner/pooling.ts';
+import { hasReported, poolReports } from '../../protocols/learning/learner/pooling.ts';
 import { judgeSilence, ruleInPeriods } from '../../protocols/learning/learner/silence.ts';
-import { guardsRows } from '../../protocols/learning/learner/site.ts';
-import { joinCounts, replaceSpending } from '../../protocols/learning/private-training/spending.ts';
-import { addReasons, failingReason } from '../../protocols/learning/training/contributions.ts';
-import { keepEarlier } from '../../protocols/learning/training/earlier-figures.ts';
-import { toShortText } from '../../protocols/learning/training/messages.ts';
-import { trainsAtSites } from '../../protocols/learning/training/site-metrics.ts';
+import { replaceSpending, spendingOf } from '../../protocols/learning/private-training/spending.ts';
+import { defined } from '../../protocols/learning/round-commit/carried.ts';
 import type { Server, ServerStep } from './serving.ts';
 import type { EventOf } from './step.ts';
 
-interface Site {
-  readonly hasAnswered: boolean;
-  readonly silentPolls: number;
-  readonly leftOut: LeftOutReason | null;
-  readonly isFailing?: boolean;
-  /** The last poll before a model was sent to it. The answer to a later poll shows whether that model was lost. */
-  readonly servedAfterPoll: number;
-}
-
-/** What the server knows of its sites. Only `ending` is ever saved. */
-export interface Attendance {
-  readonly sites: Readonly<Record<NodeId, Site>>;
+/** What the server keeps beside its coordinator of sites. */
+export interface Polling {
   /** The number of the latest poll. */
   readonly poll: number;
-  /** The evaluation that the sites are making, and the poll after which it began. */
-  readonly pool: { readonly reports: ReportsBySite; readonly sincePoll: number } | null;
-  readonly ending: Ending;
+  /** By site, the last poll before it was sent a model. A later answer shows whether that model was lost. */
+  readonly servedAfterPoll: Readonly<Record<NodeId, number>>;
+  /** The poll after which the sites began the evaluation that they are making. */
+  readonly poolSincePoll: number | null;
+  /** The latest pooled metrics, and from the end of the training on, the lineage that every site gets. */
+  readonly ending: Pick<Ending, 'evaluation' | 'lineage'>;
   /** Whether an earlier incarnation has ended the training. */
   readonly hasEndedBefore: boolean;
   /** Whether the training is one of a queue, which delivers the model's files itself. */
@@ -65,228 +44,183 @@ export const pollPeriodUs = ({ patience }: AsynchronousOptions): Micros => Math.
 const ruleOf = (options: AsynchronousOptions) =>
   ruleInPeriods(pollsPerPatience, pollPeriodUs(options), options.awaitSites);
 
-/** The server's first `attendance`, in a training that needs one. */
-export function startAttendance(config: ValueMap, options: AsynchronousOptions): { attendance?: Attendance } {
-  if (!guardsRows(options)) return {};
-  const firstOf = (site: NodeId): Site => ({
-    hasAnswered: false,
-    silentPolls: isExpected(config, options, site) ? 0 : ruleOf(options).absentFrom,
-    leftOut: null,
-    servedAfterPoll: 0,
-  });
-  const sites = Object.fromEntries(learnersOf(options).map((site) => [site, firstOf(site)]));
-  const ending = { rounds: options.rounds, version: 0 };
-  return {
-    attendance: { sites, poll: 0, pool: null, ending, hasEndedBefore: false, isSubmitted: 'trainingRun' in config },
-  };
+/** The fields of the server's first state, in a training that needs them. */
+export function startSites(input: StartInput, options: AsynchronousOptions): Pick<Server, 'coordinator' | 'polling'> {
+  const { coordinator } = coordination.startCoordinator(input, options, { leftOut: null });
+  const isSubmitted = 'trainingRun' in input.config;
+  const polling = { poll: 0, servedAfterPoll: {}, poolSincePoll: null, ending: {}, hasEndedBefore: false, isSubmitted };
+  return coordinator === undefined ? {} : { coordinator, polling };
 }
 
-const attendanceOf = ({ attendance }: Server): Attendance => present(attendance, 'the attendance of sites');
-const siteOf = (server: Server, site: NodeId): Site => present(attendanceOf(server).sites[site], 'a known site');
-const judgeSite = (server: Server, site: NodeId) =>
-  judgeSilence(ruleOf(server.options), siteOf(server, site).silentPolls);
-const isAbsent = (server: Server, site: NodeId): boolean => judgeSite(server, site) === 'absent';
-const wantsModel = (server: Server, site: NodeId): boolean => siteOf(server, site).leftOut?.wantsModel !== false;
+const pollingOf = ({ polling }: Server): Polling => polling!;
 
-function change(step: ServerStep, changes: Partial<Attendance>): void {
-  step.set({ attendance: { ...attendanceOf(step.state), ...changes } });
+function change(step: ServerStep, changes: Partial<Polling>): void {
+  step.set({ polling: { ...pollingOf(step.state), ...changes } });
 }
 
-function changeSite(step: ServerStep, site: NodeId, changes: Partial<Site>): void {
-  change(step, { sites: { ...attendanceOf(step.state).sites, [site]: { ...siteOf(step.state, site), ...changes } } });
+function noteServed(step: ServerStep, site: NodeId): void {
+  const { poll, servedAfterPoll } = pollingOf(step.state);
+  change(step, { servedAfterPoll: { ...servedAfterPoll, [site]: poll } });
 }
+
+const isAfterServing = (server: Server, site: NodeId, poll: number): boolean =>
+  poll > (pollingOf(server).servedAfterPoll[site] ?? 0);
 
 // Polling
 
-/** The sites that the first assignments wait for, so that an early site does not train the model alone. */
-export function listAwaitedAtStart(server: Server): NodeId[] {
-  if (server.attendance === undefined || server.model!.version > 0 || server.buffer.length > 0) return [];
-  return learnersOf(server.options).filter((site) => !siteOf(server, site).hasAnswered && !isAbsent(server, site));
+/** Whether the first assignments still wait for a site, so that an early site does not train the model alone. */
+export function awaitsStart(server: Server): boolean {
+  if (server.coordinator === undefined || server.model!.version > 0 || server.buffer.length > 0) return false;
+  return coordination.listUnheard(server).length > 0;
 }
 
-/** Whether updates can still be expected of a site. */
-export const canTrain = (server: Server, site: NodeId): boolean =>
-  server.attendance === undefined || (siteOf(server, site).leftOut === null && !isAbsent(server, site));
+const canTrain = ({ leftOut, presence }: KnownSite): boolean => leftOut === null && presence !== 'absent';
+
+/** The workers of which updates can still be expected. */
+export const listAbleWorkers = ({ coordinator, options }: Server): NodeId[] =>
+  coordinator === undefined ? learnersOf(options) : coordination.namesOf(coordinator.others.filter(canTrain));
 
 /** Whether the server knows of no site at all. It may then be cut off itself, and goes on waiting. */
 export const isIsolated = (server: Server): boolean =>
-  !attendanceOf(server).isSubmitted &&
-  learnersOf(server.options).every((site) => isAbsent(server, site) && siteOf(server, site).leftOut === null);
+  !pollingOf(server).isSubmitted &&
+  coordinatorOf(server).others.every(({ leftOut, presence }) => leftOut === null && presence === 'absent');
 
-/** Asks every site how it is doing. */
-export function pollSites(step: ServerStep): void {
-  const { state } = step;
-  const poll = attendanceOf(state).poll + 1;
-  const sites = { ...attendanceOf(state).sites };
-  for (const site of learnersOf(state.options)) {
-    sites[site] = { ...sites[site]!, silentPolls: sites[site]!.silentPolls + 1 };
-    step.send(site, { kind: 'SitePolled', poll });
-  }
-  change(step, { poll, sites });
-
-  const awaited = poll === pollsPerPatience ? listAwaitedAtStart(state) : [];
-  if (awaited.length > 0) step.issue(sitesAbsent(state.options, awaited));
+/** Asks some sites how they are doing. */
+export function sendPoll(step: ServerStep, sites: readonly NodeId[]): void {
+  const poll = pollingOf(step.state).poll + 1;
+  change(step, { poll });
+  for (const site of sites) step.send(site, { kind: 'SitePolled', poll });
 }
 
-function noteAnswer(step: ServerStep, { from, message: { leftOut, isFailing } }: EventOf<'SiteAnswered'>): void {
-  if (leftOut !== null && siteOf(step.state, from).leftOut === null) step.issue(siteRefused(from, leftOut.reason));
-  changeSite(step, from, { hasAnswered: true, silentPolls: 0, leftOut });
-  if (trainsAtSites(step.state.options)) changeSite(step, from, { isFailing: isFailing === true });
+/** Begins the next period of polling. */
+export function pollSites(step: ServerStep): void {
+  const { state } = step;
+  coordination.countPeriod(step, ruleOf(state.options));
+  sendPoll(step, learnersOf(state.options));
+  if (awaitsStart(state)) coordination.warnOfUnheard(step, pollsPerPatience);
+}
+
+function noteAnswer(step: ServerStep, { from, message }: EventOf<'SiteAnswered'>): void {
+  coordination.noteStatus(step, from, { leftOut: message.leftOut, isFailing: message.isFailing === true });
 }
 
 /** Takes a site's answer during the training, and sends the model to evaluate again if the site lacks it. */
 export function takeAnswer(step: ServerStep, event: EventOf<'SiteAnswered'>): void {
   noteAnswer(step, event);
   const { state } = step;
-  const {
-    from,
-    message: { poll, evaluation },
-  } = event;
-  const { pool } = attendanceOf(state);
-  if (pool === null) return;
+  if (pollingOf(state).poolSincePoll === null) return;
 
+  const { from, message } = event;
+  const { evaluation, poll } = message;
   const { version: round, weights } = state.evaluated!;
   if (evaluation?.version !== round || evaluation.digest !== weights.blob) {
-    const isMissed = poll > siteOf(state, from).servedAfterPoll && !hasReported(pool.reports, from, round);
-    if (isMissed) sendForEvaluation(step, from);
+    const isMissed = isAfterServing(state, from, poll) && !hasReported(coordinatorOf(state).reports, from, round);
+    if (isMissed) sendForEvaluation(step, coordination.findOther(state, from)!);
   } else if (evaluation.report !== null) {
-    const reports = addSiteReport(pool.reports, from, { round, report: evaluation.report }, state.options.sites!);
-    change(step, { pool: { ...pool, reports } });
+    coordination.noteReport(step, from, { round, report: evaluation.report });
   }
 }
 
 // Evaluating at the sites
 
-const isEvaluator = (server: Server, site: NodeId): boolean =>
-  wantsModel(server, site) && judgeSite(server, site) === 'heard';
+const isEvaluator = ({ leftOut, presence }: KnownSite): boolean => !isExcluded(leftOut) && presence === 'heard';
 
-function sendForEvaluation(step: ServerStep, site: NodeId): void {
-  if (!isEvaluator(step.state, site)) return;
-  changeSite(step, site, { servedAfterPoll: attendanceOf(step.state).poll });
-  step.send(site, { kind: 'EvaluationAssigned', ...step.state.evaluated! });
+function sendForEvaluation(step: ServerStep, other: KnownSite): void {
+  if (!isEvaluator(other)) return;
+  noteServed(step, other.site);
+  step.send(other.site, { kind: 'EvaluationAssigned', ...step.state.evaluated! });
 }
 
 /** Sends the newest model to the sites, which evaluate it on their held-out rows. */
 export function openPool(step: ServerStep): void {
   const { version, weights } = step.state.model!;
   step.set({ evaluated: { version, weights } });
-  change(step, { pool: { reports: {}, sincePoll: attendanceOf(step.state).poll } });
-  for (const site of learnersOf(step.state.options)) sendForEvaluation(step, site);
+  change(step, { poolSincePoll: pollingOf(step.state).poll });
+  for (const other of coordinatorOf(step.state).others) sendForEvaluation(step, other);
 }
 
 /** A silent site is awaited for `patience`, and one that answers without figures for `awaitSites`. */
 export function isPoolComplete(server: Server): boolean {
-  const { pool, poll } = attendanceOf(server);
-  const { reports, sincePoll } = present(pool, 'an evaluation at the sites');
-  if (judgeSilence(ruleOf(server.options), poll - sincePoll) === 'absent') return true;
-  const { version } = server.evaluated!;
-  return learnersOf(server.options).every((site) => hasReported(reports, site, version) || !isEvaluator(server, site));
+  const { poll, poolSincePoll } = pollingOf(server);
+  if (judgeSilence(ruleOf(server.options), poll - poolSincePoll!) === 'absent') return true;
+  const { others, reports } = coordinatorOf(server);
+  return others.every((other) => hasReported(reports, other.site, server.evaluated!.version) || !isEvaluator(other));
 }
 
 /** Observes the pooled figures, and keeps them for the end. */
 export function closePool(step: ServerStep): void {
-  const { version, weights } = step.state.evaluated!;
-  const { pool, ending } = attendanceOf(step.state);
-  const pooled = poolReports(pool!.reports, { round: version });
-  const evaluation = pooled && { ...pooled, ...keepEarlier(step.state.options, ending.evaluation?.earlier, pooled) };
+  const { version: round, weights } = step.state.evaluated!;
+  const evaluation = poolReports(coordinatorOf(step.state).reports, { round });
+  coordination.closePool(step, { round, weights }, evaluation);
+  coordination.changeCoordinator(step, { reports: {} });
   step.set({ reported: weights });
-  change(step, { pool: null, ending: { ...ending, ...(evaluation && { evaluation }) } });
-  step.issue(roundPooled(version, weights, evaluation));
+  change(step, { poolSincePoll: null, ending: defined({ evaluation }) });
 }
 
 // Ending
 
-/** The server has seen an update even if it never applies it, so the artifact must count its steps. */
-export function noteSpending(step: ServerStep, update: PrivacySpending): void {
-  const before = step.state.attendance?.ending;
-  if (before === undefined || !update.stepsCharged) return;
-  change(step, { ending: replaceSpending(before, joinCounts([before, update])) });
-}
-
-const totalSpending = (server: Server) => joinCounts([server.model, attendanceOf(server).ending]);
-
-/** Keeps the reason of an early end for the sites. */
-export function keepStopReason(step: ServerStep, reason: string): void {
-  const { attendance } = step.state;
-  if (attendance !== undefined) change(step, { ending: { ...attendance.ending, stopped: toShortText(reason) } });
-}
-
 /** Makes the present model the last one, because no buffer can be applied any more. */
 export function stopForLackOfSites(step: ServerStep): void {
-  const { state } = step;
-  const missing = learnersOf(state.options).filter((site) => !canTrain(state, site));
-  keepStopReason(step, describeLackOfSites(missing.map((site) => ({ site, leftOut: siteOf(state, site).leftOut }))));
+  const missing = coordinatorOf(step.state).others.filter((other) => !canTrain(other));
+  coordination.stopTraining(step, coordination.describeLackOfSites(missing));
 }
 
-/** Freezes the reasons of the sites that are left out, so that all get the same result. */
-function freezeLineage(step: ServerStep): void {
-  const { state } = step;
-  const { ending } = attendanceOf(state);
-  if (state.model!.lineage === undefined || ending.lineage !== undefined) return;
-  const reasons = learnersOf(state.options).map((site) => {
-    const { leftOut, isFailing = false } = siteOf(state, site);
-    return [site, leftOut?.reason ?? (isFailing ? failingReason : undefined)] as const;
-  });
-  change(step, { ending: { ...ending, lineage: addReasons(state.model!.lineage, reasons) } });
+function finalModelOf(server: Server) {
+  const { version: round, ...model } = server.model!;
+  const { evaluation, lineage } = pollingOf(server).ending;
+  const lastModel = { ...model, round, evaluation: evaluation?.round === round ? evaluation : undefined };
+  return { ...coordination.completeFinalModel(server, lastModel), ...defined({ lineage }) };
+}
+
+/** Fixes the reasons of the sites that are left out, so that all sites get the same result. */
+function fixLineage(step: ServerStep): void {
+  const { lineage } = finalModelOf(step.state);
+  change(step, { ending: { ...pollingOf(step.state).ending, ...defined({ lineage }) } });
 }
 
 /** The sites leave once they have the model, so a restarted server could not ask them again. */
 export function saveEnding(step: ServerStep): void {
-  freezeLineage(step);
-  const { version, stepsCharged = 0, isByPerson } = step.state.model!;
-  const total = totalSpending(step.state);
-  const addsToModel = total.stepsCharged !== stepsCharged || total.isByPerson !== isByPerson;
-  step.save(endingKey, { ...replaceSpending(attendanceOf(step.state).ending, addsToModel ? total : {}), version });
+  fixLineage(step);
+  const { model, options } = step.state;
+  const { round: version, weights: _, ...details } = finalModelOf(step.state);
+  const addsToModel = details.stepsCharged !== (model!.stepsCharged ?? 0) || details.isByPerson !== model!.isByPerson;
+  const ending: Ending = { ...details, version, rounds: options.rounds };
+  step.save(endingKey, addsToModel ? ending : replaceSpending(ending, {}));
 }
 
 /** The training goes on if `rounds` has changed, or if it had stopped without a model. */
 export function restoreEnding(step: ServerStep, records: ValueMap): void {
-  const { attendance, options, model } = step.state;
-  const ending = attendance && endingIn(records);
+  const { polling, options, model } = step.state;
+  const ending = polling && endingIn(records);
   if (ending?.rounds !== options.rounds || ending.version !== model?.version) return;
+  coordination.changeCoordinator(step, { stopped: ending.stopped ?? null, spending: spendingOf(ending) });
   change(step, { ending, hasEndedBefore: true });
 }
 
-/** Undefined if nothing was learned. */
-function finalModelOf(server: Server): (FinalModel & { stepsCharged: number }) | undefined {
-  if (server.model === null || server.model.version === 0) return undefined;
-  const { version: round, weights } = server.model;
-  const { evaluation, stopped, lineage = server.model.lineage } = attendanceOf(server).ending;
-  return {
-    round,
-    weights,
-    ...totalSpending(server),
-    ...(evaluation?.round === round && { evaluation }),
-    ...(stopped !== undefined && { stopped }),
-    ...(lineage && { lineage }),
-  };
-}
+const hasLearned = ({ model }: Server): boolean => model !== null && model.version > 0;
 
-function deliverTo(step: ServerStep, site: NodeId): void {
-  const result = wantsModel(step.state, site) ? finalModelOf(step.state) : undefined;
-  changeSite(step, site, { servedAfterPoll: attendanceOf(step.state).poll });
-  step.send(site, result === undefined ? { kind: 'AssignmentsEnded' } : { kind: 'LastModelGiven', result });
+function deliverTo(step: ServerStep, { site, leftOut }: KnownSite): void {
+  noteServed(step, site);
+  if (isExcluded(leftOut) || !hasLearned(step.state)) step.send(site, { kind: 'AssignmentsEnded' });
+  else step.send(site, { kind: 'LastModelGiven', result: finalModelOf(step.state) });
 }
 
 /** Keeps the last model, and gives it to the sites that have answered. The others get it when they ask. */
 export function deliverLastModel(step: ServerStep): void {
-  const { state } = step;
-  const result = finalModelOf(state);
-  if (result !== undefined) step.issue(...observeFinalModel(state, result));
-  for (const site of learnersOf(state.options)) if (siteOf(state, site).hasAnswered) deliverTo(step, site);
+  if (hasLearned(step.state)) {
+    fixLineage(step);
+    step.issue(...observeFinalModel(step.state, finalModelOf(step.state)));
+  }
+  for (const other of coordinatorOf(step.state).others) if (other.hasSpoken) deliverTo(step, other);
 }
 
-/** A site has asked after the end. The model may still be on its way, which a poll finds out. */
-export function pollLateSite(step: ServerStep, site: NodeId): void {
-  const poll = attendanceOf(step.state).poll + 1;
-  change(step, { poll });
-  step.send(site, { kind: 'SitePolled', poll });
-}
-
-/** Takes a site's answer after the end. A site that has the last model answers no more. */
+/**
+ * Takes a site's answer after the end. A site that has the last model answers no more. If a site speaks unasked, the
+ * model may still be on its way, which a poll finds out.
+ */
 export function takeLateAnswer(step: ServerStep, event: EventOf<'SiteAnswered'>): void {
   const { from, message } = event;
   noteAnswer(step, event);
-  if (message.poll === 0) pollLateSite(step, from);
-  else if (message.poll > siteOf(step.state, from).servedAfterPoll) deliverTo(step, from);
+  if (message.poll === 0) sendPoll(step, [from]);
+  else if (isAfterServing(step.state, from, message.poll)) deliverTo(step, coordination.findOther(step.state, from)!);
 }

@@ -40,7 +40,7 @@ const fromWorkers = <const Action extends string>(action: Action) =>
 const fromSites = <const Action extends string>(action: Action) =>
   [{ guard: 'isFromSite', actions: action }, { actions: 'rejectStranger' }] as const;
 
-const hasSites = ({ context }: Given): boolean => context.attendance !== undefined;
+const hasSites = ({ context }: Given): boolean => context.coordinator !== undefined;
 const isFromWorker = ({ context, event }: Given): boolean => 'from' in event && serving.isWorker(context, event.from);
 
 const { actions } = stepActions(
@@ -63,8 +63,8 @@ const machine = roleSetup<Server, AsynchronousEvent>()
       isPoolDue: ({ context }) => context.options.sites !== undefined && serving.isEvaluationDue(context),
       isPoolComplete: ({ context }) => sites.isPoolComplete(context),
       isEndingDue: (given) => hasSites(given) && serving.isComplete(given.context),
-      hasEndedBefore: ({ context }) => context.attendance?.hasEndedBefore === true,
-      isSubmitted: ({ context }) => context.attendance?.isSubmitted === true,
+      hasEndedBefore: ({ context }) => context.polling?.hasEndedBefore === true,
+      isSubmitted: ({ context }) => context.polling?.isSubmitted === true,
       isOfUpdate,
       isOfEvaluation: isOf('evaluation'),
       isLoadLost: isLost('load'),

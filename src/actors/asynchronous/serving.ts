@@ -34,6 +34,7 @@ import {
 } from '../../protocols/asynchronous/rules.ts';
 import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols/asynchronous/tasks.ts';
 import { evaluateCommand, firstWeightsCommand } from '../../protocols/learning/learner/commands.ts';
+import { noteSpending, type Coordinator } from '../../protocols/learning/learner/coordinator.ts';
 import { roundEvaluated, roundFinished, roundOpened } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { joinCounts } from '../../protocols/learning/private-training/spending.ts';
@@ -50,6 +51,7 @@ import * as sites from './server-sites.ts';
 import type { EventOf, AsynchronousStep } from './step.ts';
 
 export interface Server {
+  readonly self: NodeId;
   readonly options: AsynchronousOptions;
   readonly incarnation: number;
   /**
@@ -78,17 +80,20 @@ export interface Server {
   idlePeriods: number;
   /** By worker, how many of its updates had bad values since an update of any worker last counted. */
   unfit: Readonly<Record<NodeId, number>>;
-  /** Only with sites, noise or consents. */
-  attendance?: sites.Attendance;
+  /** These two exist only with sites, noise or consents. */
+  coordinator?: Coordinator;
+  polling?: sites.Polling;
   /** Whether the buffer is being applied as it is, because no site can add to it. */
   isFlushing?: boolean;
 }
 
 export type ServerStep = AsynchronousStep<Server>;
 
-export function serverOf({ config, incarnation }: StartInput): Server {
+export function serverOf(input: StartInput): Server {
+  const { self, config, incarnation } = input;
   const options = asynchronousOptionsOf(config);
   return {
+    self,
     options,
     incarnation,
     model: null,
@@ -103,13 +108,13 @@ export function serverOf({ config, incarnation }: StartInput): Server {
     reported: null,
     idlePeriods: 0,
     unfit: {},
-    ...sites.startAttendance(config, options),
+    ...sites.startSites(input, options),
   };
 }
 
 /** Whether the training has had its last round, or was stopped. */
-export const isComplete = ({ model, options, attendance }: Server): boolean =>
-  model!.version >= options.rounds || attendance?.ending.stopped !== undefined;
+export const isComplete = ({ model, options, coordinator }: Server): boolean =>
+  model!.version >= options.rounds || typeof coordinator?.stopped === 'string';
 export const isWorker = (server: Server, node: NodeId): boolean => Object.hasOwn(server.counted, node);
 const holds = (entries: readonly Submission[], sender: NodeId): boolean =>
   entries.some(({ worker }) => worker === sender);
@@ -156,7 +161,7 @@ export function begin(step: ServerStep, { result }: EventOf<'computed'>): void {
   const { version } = model;
   step.observe('parameter-server-started', { version, buffered: state.buffer.length });
   if (!isComplete(state)) step.issue(roundOpened(version + 1));
-  if (state.attendance !== undefined) sites.pollSites(step);
+  if (state.coordinator !== undefined) sites.pollSites(step);
 }
 
 // Assignments
@@ -164,7 +169,7 @@ export function begin(step: ServerStep, { result }: EventOf<'computed'>): void {
 /** Gives the model to those who wait, as far as there are places. */
 function assign(step: ServerStep): void {
   const { state } = step;
-  if (state.waiting.length === 0 || isComplete(state) || sites.listAwaitedAtStart(state).length > 0) return;
+  if (state.waiting.length === 0 || isComplete(state) || sites.awaitsStart(state)) return;
   const { options, model, incarnation } = state;
   const training = Object.fromEntries(Object.entries(state.training).filter(([, untilUs]) => untilUs > step.mono));
   const chosen = state.waiting
@@ -283,7 +288,7 @@ export function receiveResult(step: ServerStep, { from, message }: EventOf<'Resu
   const { assignment, version } = message;
   const submission = submissionOf({ ...message, worker: from });
   const latest = state.latest[from];
-  sites.noteSpending(step, message);
+  if (state.coordinator !== undefined) noteSpending(step, message);
   if (!awaits(state, from, assignment)) {
     const isRepeated = assignment === state.counted[from] || assignment === latest?.number;
     if (!isRepeated) {
@@ -352,16 +357,16 @@ export const unfitMax = 3;
  * training while an honest one is left.
  */
 export function hasDiverged(server: Server): boolean {
-  const { unfit, options } = server;
+  const { unfit } = server;
   if (Object.keys(unfit).length === 0) return false;
-  const able = learnersOf(options).filter((worker) => sites.canTrain(server, worker));
+  const able = sites.listAbleWorkers(server);
   return able.length > 0 && able.every((worker) => (unfit[worker] ?? 0) >= unfitMax);
 }
 
 /** Whether no site can add to the buffer: each is left out, absent, or under a robust rule in it already. */
 export function lacksSites(server: Server): boolean {
-  if (server.attendance === undefined || sites.isIsolated(server)) return false;
-  return learnersOf(server.options).every((site) => !sites.canTrain(server, site) || hasHadItsTurn(server, site));
+  if (server.coordinator === undefined || sites.isIsolated(server)) return false;
+  return sites.listAbleWorkers(server).every((site) => hasHadItsTurn(server, site));
 }
 
 /** Whether such a buffer has enough updates for the rule. */

@@ -6,25 +6,21 @@ import { present } from '../../kernel/assert.ts';
 import { deviceFailed } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import {
-  failedTrainingsMax,
-  failedTrainingsReason,
+  canEvaluate,
+  countFailedTraining,
+  isFailing,
   leaveTraining,
-  type LeftOutReason,
 } from '../../protocols/learning/learner/attendance.ts';
 import { observeFinalModel } from '../../protocols/learning/learner/delivery.ts';
 import {
-  finishEvaluation,
   handleLearnerEvent,
-  observeSiteLeft,
-  logRefusalRelease,
   requestEvaluation,
+  takeEvaluationOutcome,
   type LearnerEvent,
   type LearnerRefusal,
 } from '../../protocols/learning/learner/local-learner.ts';
-import { taskFailed } from '../../protocols/learning/learner/observations.ts';
-import { failingReason } from '../../protocols/learning/training/contributions.ts';
 import type { SiteReport } from '../../protocols/learning/training/site-figures.ts';
-import { hasAllFigures, trainsAtSites } from '../../protocols/learning/training/site-metrics.ts';
+import { hasAllFigures } from '../../protocols/learning/training/site-metrics.ts';
 import type { AsynchronousStep, EventOf } from './step.ts';
 import type { Worker } from './worker.ts';
 
@@ -32,9 +28,6 @@ type WorkerStep = AsynchronousStep<Worker>;
 
 /** The state of these duties. A restart loses it, and the server asks again. */
 export interface SiteState {
-  readonly leftOut: LeftOutReason | null;
-  /** Trainings in a row that the task has refused. */
-  readonly failedTrainings: number;
   /** The latest evaluation. Its report is null while the task runs. */
   readonly evaluation: {
     readonly version: number;
@@ -47,7 +40,7 @@ export interface SiteState {
   readonly lastModel: BlobRef | null;
 }
 
-export const firstSiteState: SiteState = { leftOut: null, failedTrainings: 0, evaluation: null, lastModel: null };
+export const firstSiteState: SiteState = { evaluation: null, lastModel: null };
 
 /** The key of the task that evaluates, which may run beside any other. */
 export const evaluationKey = 'evaluate';
@@ -60,8 +53,11 @@ function change(step: WorkerStep, changes: Partial<SiteState>): void {
 
 /** Tells the server how this site is doing. `poll` is 0 if the server has not asked. */
 export function answerServer(step: WorkerStep, poll: number = 0): void {
-  const { leftOut, failedTrainings, evaluation: own } = siteOf(step);
-  const failing = trainsAtSites(step.state.options) && failedTrainings > 0 && ({ isFailing: true } as const);
+  const { leftOut: reason = null } = step.state.local!;
+  // The server sends models only to a site that wants the last one, and a site that evaluates that model has it anyway.
+  const leftOut = reason && { ...reason, wantsModel: canEvaluate(reason) };
+  const failing = isFailing(step.state) && ({ isFailing: true } as const);
+  const { evaluation: own } = siteOf(step);
   const evaluation = own && { version: own.version, digest: own.weights.blob, report: own.report };
   step.send(step.state.server, { kind: 'SiteAnswered', poll, leftOut, evaluation, ...failing });
 }
@@ -70,10 +66,7 @@ export function answerServer(step: WorkerStep, poll: number = 0): void {
 export function leaveIfFinal(step: WorkerStep, refusal: LearnerRefusal | undefined): void {
   if (refusal?.isFinal !== true) return;
   const { version, server, turn } = step.state;
-  const leaving = { round: version + 1, to: server, reason: refusal.reason, hasTrained: turn > 0 };
-  const leftOut = leaveTraining(step, leaving);
-  // A site that evaluates the last model has it anyway.
-  change(step, { leftOut: leftOut.evaluates === true ? { ...leftOut, wantsModel: true } : leftOut });
+  leaveTraining(step, { round: version + 1, to: server, reason: refusal.reason, hasTrained: turn > 0 });
 }
 
 /** Hands an event to the local learner. */
@@ -84,16 +77,11 @@ export function passToLearner(step: WorkerStep, event: LearnerEvent): void {
   leaveIfFinal(step, refusal);
 }
 
-/** Counts the trainings in a row that failed for another reason than the device. */
-export function countFailedTrainings(step: WorkerStep, event: EventOf<'computed' | 'computeFailed'>): void {
-  if (step.state.site === undefined || (event.type === 'computeFailed' && event.reason === deviceFailed)) return;
-  const failedTrainings = event.type === 'computed' ? 0 : siteOf(step).failedTrainings + 1;
-  change(step, { failedTrainings });
-  const { options, version, server } = step.state;
-  if (trainsAtSites(options) && failedTrainings > 0) {
-    logRefusalRelease(step, { round: version + 1, to: server, reason: failingReason });
-  }
-  if (failedTrainings >= failedTrainingsMax) leaveIfFinal(step, observeSiteLeft(step, failedTrainingsReason));
+/** Counts a training that has failed for another reason than the device. */
+export function takeFailedTraining(step: WorkerStep, { reason }: EventOf<'computeFailed'>): void {
+  const { site, version, server } = step.state;
+  if (site === undefined || reason === deviceFailed) return;
+  leaveIfFinal(step, countFailedTraining(step, { round: version + 1, to: server }));
 }
 
 /** Evaluates one model at a time. The server sends a model again that was passed over. */
@@ -101,10 +89,9 @@ export function evaluateAtSite(
   step: WorkerStep,
   { message: { version, weights } }: EventOf<'EvaluationAssigned'>,
 ): void {
-  const { evaluation, leftOut } = siteOf(step);
-  if (evaluation?.report === null || leftOut?.wantsModel === false) return;
+  const { options, local } = step.state;
+  if (siteOf(step).evaluation?.report === null || !canEvaluate(local?.leftOut)) return;
 
-  const { options } = step.state;
   const isLast = hasAllFigures(options) && version === options.rounds;
   if (isLast) change(step, { groupedDigest: siteOf(step).groupedDigest ?? weights.blob });
   const skipsGroups = isLast && siteOf(step).groupedDigest !== weights.blob;
@@ -113,16 +100,11 @@ export function evaluateAtSite(
   if (!isRunning) answerServer(step);
 }
 
-/** Sends the figures that may leave. The reason of a failure stays here, and a failed device is tried again. */
+/** Sends the figures that may leave. After a failure of the device, the server sends the model again. */
 export function reportFigures(step: WorkerStep, event: EventOf<'computed' | 'computeFailed'>): void {
   const { version, weights } = present(siteOf(step).evaluation, 'the evaluation under way');
-  if (event.type === 'computeFailed') {
-    step.issue(taskFailed(event.task, event.reason, version));
-    if (event.reason === deviceFailed) return change(step, { evaluation: null });
-  }
-
-  const model = { round: version, weights, to: step.state.server };
-  const report = event.type === 'computed' ? finishEvaluation(step, model, event.result) : {};
+  const report = takeEvaluationOutcome(step, { round: version, weights, to: step.state.server }, event);
+  if (event.type === 'computeFailed' && event.reason === deviceFailed) return change(step, { evaluation: null });
   change(step, { evaluation: { version, weights, report } });
   answerServer(step);
 }

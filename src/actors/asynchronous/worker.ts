@@ -118,7 +118,6 @@ function train(step: WorkerStep, { message }: EventOf<'AssignmentGiven'>): void 
 function holdResult(step: WorkerStep, event: EventOf<'computed'>): void {
   const { update, kept, samples } = event.result as TrainResult;
   const { assignment, version, turn, carried, options, local } = step.state;
-  site.countFailedTrainings(step, event);
   site.leaveIfFinal(step, checkUpdate(step, { samples }));
 
   const counts = { ...(options.sites && { samples }), ...(options.privacy && spendingOf(local!)) };
@@ -197,7 +196,7 @@ const isOfEvaluation = ({ event }: Given): boolean => 'key' in event && event.ke
 const failing = {
   guard: 'isOfUpdate',
   target: 'resting',
-  actions: ['noteFailure', 'countFailedTrainings', 'giveBack'],
+  actions: ['noteFailure', 'takeFailedTraining', 'giveBack'],
 } as const;
 const leaving = { guard: 'isLeftOut', target: 'leftOut' } as const;
 const submitting = { target: 'submitted', actions: ['announce', 'submit'] } as const;
@@ -218,7 +217,7 @@ const machine = roleSetup<Worker, AsynchronousEvent>()
       isOfUpdate: (given) => !isOfEvaluation(given),
       isForSite: (given) => isFromServer(given) && given.context.site !== undefined,
       isForEvaluator: (given) => isFromServer(given) && given.context.options.sites !== undefined,
-      isLeftOut: ({ context }) => (context.site?.leftOut ?? null) !== null,
+      isLeftOut: ({ context }) => context.local?.leftOut !== undefined,
       isTrainingRefused: ({ event }) => event.type === 'vaultRefused' && !endsRevocation(event) && !answersScore(event),
       needsShard: ({ context }) => ownShardOf(context.options) === null,
       isOfAnother: (given) => assignmentIn(given) !== undefined && !isOfResult(given),
@@ -243,7 +242,7 @@ const machine = roleSetup<Worker, AsynchronousEvent>()
       giveBack,
       passToLearner: (step, event: EventOf<'vaultDone' | 'vaultRefused' | 'operation'>) =>
         site.passToLearner(step, event),
-      countFailedTrainings: site.countFailedTrainings,
+      takeFailedTraining: site.takeFailedTraining,
       evaluate: site.evaluateAtSite,
       reportFigures: site.reportFigures,
       keepModel: site.keepModel,

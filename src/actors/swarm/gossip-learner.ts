@@ -106,7 +106,7 @@ const machine = roleSetup<Learner, Event>()
   .createMachine({
     id: 'gossip-learner',
     context: ({ input }) =>
-      startSite(firstLearner(gossipOptionsOf(input.config), input.self, input.incarnation), input.config),
+      startSite(firstLearner(gossipOptionsOf(input.config), input.self, input.incarnation), input),
     initial: 'working',
     on: { ModelGossiped: { actions: advance }, WholeModelWanted: { actions: advance } },
     states: {

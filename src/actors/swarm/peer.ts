@@ -8,6 +8,7 @@ import { stepActions } from '../../authoring/actors/step-actions.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { Step } from '../../kernel/step.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
+import { startCoordinator } from '../../protocols/learning/learner/coordinator.ts';
 import { ownShardOf, startLearner } from '../../protocols/learning/learner/local-learner.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
@@ -29,7 +30,6 @@ import { stateBytes, stateTasks } from '../../protocols/swarm/state.ts';
 import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
 import { checkpointTicks } from './checkpoints.ts';
 import { onHeartbeat, dueAt, settlePeer, handleEvent, handledEvents, onDeadline } from './peer/events.ts';
-import { firstSiteState } from './peer/site.ts';
 import { driveCheckpoints } from './peer/states.ts';
 import { phases, type Peer, type PeerEvent, type PeerStep } from './peer/step.ts';
 
@@ -62,7 +62,8 @@ function firstContext({ self, incarnation, config }: StartInput): Peer {
     awaited: null,
     tasksBegun: 0,
     failures: 0,
-    ...(local && { local, site: firstSiteState }),
+    ...(local && { local, site: { pools: [], tooFewSince: null } }),
+    ...startCoordinator({ self, config }, options, { leftOut: null }),
     shard: ownShardOf(options),
     held: null,
     hasRecovered: false,

@@ -1,4 +1,5 @@
 /** How a buffer weighs sites, and fills when they are slow or few. */
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { buffered, otherColumns, privately, runSites, tables } from '../../support/learning/learner-sites.ts';
 
@@ -54,4 +55,14 @@ it.each([2, 3])('the model of round %i counts the steps of updates that were see
   expect(of('model-received').map(({ data }) => data['stepsCharged'])).toEqual(
     Array(5).fill(2 * Math.max(...submitted)),
   );
+});
+
+it('the model of a server whose strategy throws still says why a site was left out', async () => {
+  const strategies = { own: join(import.meta.dirname, 'own-strategy.ts') };
+  const section = { strategies, strategy: { name: 'own', failsAt: 2 } };
+  const run = await runSites(buffered, tables.with(0, otherColumns), section, { findings: expect.any(Array) });
+  expect(run.models[1]).toMatchObject({
+    stopped: expect.stringContaining('as planned'),
+    lineage: { sites: expect.arrayContaining([expect.objectContaining({ reason: expect.stringContaining('lacks') })]) },
+  });
 });

@@ -7,12 +7,12 @@
  * that returns or joins later also gets that model.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
+import { faultOfReport } from '../../../protocols/learning/learner/pooling.ts';
 import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { figuresRefused } from '../../../protocols/learning/training/site-delivery.ts';
 import {
-  faultOfFigures,
   joinPools,
   poolOfSite,
   shownEvaluation,
@@ -119,10 +119,7 @@ function sendModelToSite(step: AggregatorStep, { from, message }: EventOf<'Model
 
 /** Returns a site's report if its metrics are valid. Otherwise it warns, and returns a report of failure. */
 function checkSiteReport(step: AggregatorStep, site: NodeId, report: SiteReport): SiteReport {
-  const fault = [report.test, report.training]
-    .map((figures) => figures && faultOfFigures(figures, step.state.options.sites!))
-    .find(Boolean);
-  const reason = report.hasFailed ? 'its evaluation failed, and its own log says why' : fault;
+  const reason = faultOfReport(report, step.state.options.sites!);
   if (reason === undefined) return report;
   step.issue(figuresRefused(step.state.ledger.round, site, reason));
   return { hasFailed: true };

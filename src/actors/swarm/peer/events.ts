@@ -5,6 +5,7 @@
 import type { MessageDefinition } from '../../../authoring/protocols/message-definitions.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import { completeFinalModel, stoppedField } from '../../../protocols/learning/learner/coordinator.ts';
 import { observeFinalModel } from '../../../protocols/learning/learner/delivery.ts';
 import { handleLearnerEvent, type LearnerEvent } from '../../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
@@ -21,7 +22,7 @@ import { canStopWaiting } from './joining.ts';
 import { sendStatus, forgetPeer, noteStatus, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { driveMatchmaking, proceed, driveAllReduce, restAfterFailure, reviseSearch } from './rounds.ts';
-import { isLeftOut, knownSpending, lineageField, stoppedField } from './site.ts';
+import { ablePeersOf } from './site.ts';
 import {
   finishSaving,
   finishTask,
@@ -90,7 +91,7 @@ function handleMessage(step: PeerStep, from: NodeId, message: PeerMessage): void
 function takeResult(step: PeerStep, event: Extract<PeerEvent, { type: 'computed' | 'computeFailed' }>): void {
   const { awaited, evaluations, held } = step.state;
   if (isAllReduceKey(event.key)) return driveAllReduce(step, event);
-  if (event.key in evaluations) return takeEvaluation(step, event.key, event);
+  if (event.key in evaluations) return takeEvaluation(step, event);
   if (awaited?.key !== event.key) return;
   if (event.type === 'computed') return finishTask(step, awaited, event.result);
   if (awaited.purpose === 'open' && event.reason !== deviceFailed) {
@@ -190,17 +191,20 @@ export function closeIfDue(step: PeerStep): void {
   if (peer.phase !== 'closing' || peer.deadline !== null || Object.keys(peer.evaluations).length > 0) return;
   enterPhase(step, 'done');
   if (peer.site !== undefined) deliverModel(step);
-  step.observe('swarm-finished', { round: peer.held!.round, ...rankOf(peer.held!), ...stoppedField(peer) });
+  const { round } = peer.held!;
+  step.observe('swarm-finished', { round, ...rankOf(peer.held!), ...stoppedField(peer, round) });
 }
 
 /** Observes the final model. A live node writes the model's files at that observation. */
 function deliverModel(step: PeerStep): void {
   const peer = step.state;
-  const { round, weights, state } = peer.held!;
-  const evaluation = pooledFiguresOf(peer, { round, weights });
+  const held = peer.held!;
+  const { round, weights, state, contributions } = held;
+  const evaluation = pooledFiguresOf(peer, held);
   if (evaluation !== undefined) step.issue(roundPooled(round, weights, evaluation));
 
-  const details = { ...(evaluation && { evaluation }), ...stoppedField(peer), ...lineageField(peer) };
-  const mayGoOn = othersOf(peer).some((other) => !isLeftOut(peer, other) && peer.finishers[other] !== state.blob);
-  step.issue(...observeFinalModel(peer, { round, weights, ...knownSpending(peer), ...details }, mayGoOn));
+  const hasMoved = weights.blob !== peer.site!.firstDigest;
+  const lineage = contributions === undefined ? undefined : { hasMoved, sites: contributions };
+  const mayGoOn = ablePeersOf(peer).some((other) => other !== peer.self && peer.finishers[other] !== state.blob);
+  step.issue(...observeFinalModel(peer, completeFinalModel(peer, { ...held, evaluation, lineage }), mayGoOn));
 }

@@ -1,5 +1,6 @@
 /** Sends and takes heartbeats, from which a peer knows which others are alive, and which state each of them holds. */
 import type { NodeId } from '../../../kernel/ids.ts';
+import { leaveTraining } from '../../../protocols/learning/learner/attendance.ts';
 import { judgeSilence, silentBeatsMax } from '../../../protocols/learning/learner/silence.ts';
 import type { PeerStatus } from '../../../protocols/swarm/messages.ts';
 import { compareRanks, missesMax } from '../../../protocols/swarm/rules.ts';
@@ -34,11 +35,22 @@ export function sendStatus(
     hasFinished,
     speed,
     misses: isLeftOut(peer) ? 0 : missesOf(peer),
-    ...(site && { site: siteStatusOf(peer, site) }),
+    ...(site && { site: siteStatusOf(peer) }),
     ...(group !== undefined && { group }),
   };
   const message = { kind: 'SwarmStanding', standing: status, wantsReply } as const;
   for (const to of receivers) step.send(to, message);
+}
+
+/**
+ * Ends this peer's training until its next start. It then joins no groups, and follows the others' state. They hear
+ * `reason`, so it must quote nothing of the rows.
+ */
+export function leaveOut(step: PeerStep, { reason }: { readonly reason: string }): void {
+  const peer = step.state;
+  leaveTraining(step, { round: (peer.held?.round ?? 0) + 1, to: othersOf(peer), reason, hasTrained: peer.speed > 0 });
+  step.set({ update: null, failures: 0 });
+  sendStatus(step, othersOf(peer));
 }
 
 /** Records another peer's status. A peer that is new, or that asks for a reply, gets this peer's status at once. */

@@ -5,7 +5,12 @@
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
-import { observeUpdateRelease, requestTraining } from '../../../protocols/learning/learner/local-learner.ts';
+import { knownSpending } from '../../../protocols/learning/learner/coordinator.ts';
+import {
+  observeSiteLeft,
+  observeUpdateRelease,
+  requestTraining,
+} from '../../../protocols/learning/learner/local-learner.ts';
 import { roundOpened } from '../../../protocols/learning/learner/observations.ts';
 import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import type { WeighedSite } from '../../../protocols/learning/training/contributions.ts';
@@ -17,9 +22,8 @@ import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
 import { doubled, patienceUs, stepsFactorMax } from '../../../protocols/swarm/rules.ts';
 import { beginGrace, endGrace, extendIfAllWork, reducingTimeUs } from './grace.ts';
 import { awaitLateSites } from './joining.ts';
-import { warnAndLeaveOut } from './leaving.ts';
-import { sendStatus, candidatesOf, othersOf, peersAhead } from './presence.ts';
-import { areTooFewAble, isLeftOut, knownSpending } from './site.ts';
+import { sendStatus, candidatesOf, leaveOut, othersOf, peersAhead } from './presence.ts';
+import { areTooFewAble, isLeftOut } from './site.ts';
 import { awaitKey, awaitTask, enterPhase, holdsLastState, stateCommand, type Peer, type PeerStep } from './step.ts';
 import { catchUp } from './transfers.ts';
 
@@ -64,7 +68,7 @@ function seekGroup(step: PeerStep): void {
   } = peer;
   const bitsPerSecond =
     typeof bandwidth === 'number' ? bandwidth : bandwidth[setup.peers.indexOf(self) % bandwidth.length]!;
-  const charged = countsSteps && knownSpending(peer);
+  const charged = countsSteps && knownSpending(peer, held);
   const weight = countedSites && { weight: update!.rows! };
   const profile = { bitsPerSecond, speed, samples: update!.samples, digest: held!.state.blob, ...charged, ...weight };
   enterPhase(step, 'grouping');
@@ -196,7 +200,7 @@ export function restAfterFailure(step: PeerStep, reason: string): void {
   step.set({ failures: peer.failures + 1 });
   if (peer.local === undefined) step.set({ update: null, steps: 1 });
   else if (peer.failures >= failuresMax && peer.hasRecovered && !isLeftOut(peer)) {
-    warnAndLeaveOut(step, `it failed ${failuresMax} times since its last round`);
+    leaveOut(step, observeSiteLeft(step, `it failed ${failuresMax} times since its last round`));
     return proceed(step);
   }
 

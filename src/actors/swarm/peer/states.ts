@@ -2,6 +2,7 @@
  * How a peer gets its state: it makes the first state, recovers a state from the shared checkpoints, computes the next
  * state after a round, or takes another peer's state.
  */
+import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -11,6 +12,12 @@ import {
   type OwnShard,
   type TrainedUpdate,
 } from '../../../protocols/learning/learner/commands.ts';
+import {
+  changeCoordinator,
+  knownSpending,
+  stoppedField,
+  type Coordinator,
+} from '../../../protocols/learning/learner/coordinator.ts';
 import { checkSiteFits } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundFinished } from '../../../protocols/learning/learner/observations.ts';
 import { isEvaluated } from '../../../protocols/learning/learner/options.ts';
@@ -19,20 +26,10 @@ import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
 import { stepCheckpoints, type CheckpointInput } from '../../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
 import { evaluateHeldModel, openPool } from './evaluation.ts';
-import { leaveOut } from './leaving.ts';
-import { sendStatus, isCredible, othersOf, yieldsTo } from './presence.ts';
+import { sendStatus, isCredible, leaveOut, othersOf, yieldsTo } from './presence.ts';
 import { proceed } from './rounds.ts';
-import { changeSite, isLeftOut, knownSpending, stoppedField } from './site.ts';
-import {
-  awaitTask,
-  enterPhase,
-  holdsLastState,
-  rankOf,
-  stateCommand,
-  type Awaited,
-  type SiteState,
-  type PeerStep,
-} from './step.ts';
+import { changeSite, isLeftOut } from './site.ts';
+import { awaitTask, enterPhase, holdsLastState, rankOf, stateCommand, type Awaited, type PeerStep } from './step.ts';
 import { openState, serveStateRequests } from './transfers.ts';
 import { finishTraining } from './updates.ts';
 
@@ -48,17 +45,18 @@ type LastState = Held & { readonly stopped?: string };
  * model.
  */
 const lastReportsKey = 'swarm/last-reports/1';
-type LastReports = Pick<SiteState, 'stepsCharged' | 'isByPerson' | 'reports' | 'earlier'>;
+type LastReports = PrivacySpending & Pick<Coordinator, 'reports' | 'earlier'>;
 
 export function restorePeer(step: PeerStep, records: ValueMap): void {
   const record = records[lastStateKey] as LastState | undefined;
   if (record !== undefined && step.state.site !== undefined) {
-    changeSite(step, { ...(records[lastReportsKey] as LastReports | undefined), stopped: record.stopped ?? null });
+    const { reports, earlier, ...spending } = (records[lastReportsKey] ?? { reports: {} }) as LastReports;
+    changeCoordinator(step, { reports, ...(earlier && { earlier }), spending, stopped: record.stopped ?? null });
   }
   if (record !== undefined && holdsLastState({ ...step.state, held: record })) step.set({ saved: record.state });
 
   const refusal = checkSiteFits(step);
-  if (refusal !== undefined) leaveOut(step, refusal.reason);
+  if (refusal !== undefined) leaveOut(step, refusal);
   prepareOrProceed(step);
 }
 
@@ -111,14 +109,15 @@ export function saveIfLast(step: PeerStep): void {
   // Writing the state again could tear its only copy.
   if (site !== undefined && peer.saved?.blob === held.state.blob) return;
 
-  step.save(lastStateKey, { ...held, ...stoppedField(peer) } satisfies LastState, held.state.blob);
+  step.save(lastStateKey, { ...held, ...stoppedField(peer, held.round) } satisfies LastState, held.state.blob);
 }
 
 /** Saves the other sites' last metrics and charges, which this site could not get again after a restart. */
 export function saveLastReports(step: PeerStep): void {
-  if (step.state.site === undefined) return;
-  const { reports, earlier } = step.state.site;
-  const record: LastReports = { ...knownSpending(step.state), reports, ...(earlier && { earlier }) };
+  const { coordinator, held } = step.state;
+  if (coordinator === undefined) return;
+  const { reports, earlier } = coordinator;
+  const record: LastReports = { ...knownSpending(step.state, held), reports, ...(earlier && { earlier }) };
   step.save(lastReportsKey, record, 'reports');
 }
 

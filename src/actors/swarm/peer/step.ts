@@ -15,9 +15,8 @@ import type { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { StoredOptimizerState, OwnShard } from '../../../protocols/learning/learner/commands.ts';
+import type { Coordinator } from '../../../protocols/learning/learner/coordinator.ts';
 import type { LocalState } from '../../../protocols/learning/learner/local-learner.ts';
-import type { ReportsBySite } from '../../../protocols/learning/learner/pooling.ts';
-import type { EarlierFigures } from '../../../protocols/learning/training/site-figures.ts';
 import type { AllReduceState } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import type { AllReduceMessage } from '../../../protocols/swarm/all-reduce/messages.ts';
 import type { Group, MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
@@ -58,30 +57,14 @@ export type Awaited = { readonly key: string; readonly since: Micros } & (
 
 export type Evaluation = { readonly round: number; readonly weights: BlobRef };
 
-/** What a peer with a local learner knows of all sites, itself included. */
+/** What a peer keeps beside its coordinator of sites. */
 export type SiteState = {
-  /** For each site that no longer trains, the reason. */
-  readonly leftOut: Readonly<Record<NodeId, string>>;
-  /** The highest count of charged noisy steps that any heartbeat has named. */
-  readonly stepsCharged: number;
-  readonly isByPerson?: true;
-  /**
-   * Consecutive failed trainings. At sites, uncharged trainings count too. The name stays because it is
-   * stored.
-   */
-  readonly chargedFailures: number;
-  readonly reports: ReportsBySite;
   /** The models whose metrics are awaited from `members`, the oldest first. */
   readonly pools: readonly (Evaluation & { readonly members: readonly NodeId[] })[];
   /** Since when too few sites for a group are present and able to train. */
   readonly tooFewSince: Micros | null;
-  /** Why the training ends before its last round. */
-  readonly stopped: string | null;
-  /** At sites: the digest of the first weights, and the other sites whose latest training has failed. */
+  /** At sites: the digest of the first weights. */
   readonly firstDigest?: string;
-  readonly failing?: readonly NodeId[];
-  /** Under `figures: all`: the earlier metrics with which the last model's metrics are compared. */
-  readonly earlier?: EarlierFigures;
 };
 
 export interface Peer {
@@ -98,8 +81,9 @@ export interface Peer {
   /** The number of tasks that have failed since the peer's last round. */
   readonly failures: number;
 
-  /** `local` and `site` are absent in a training without sites, consents and noise. */
+  /** These three exist only with sites, noise or consents. A peer judges silence by `heard`, not by the coordinator. */
   readonly local?: LocalState;
+  readonly coordinator?: Coordinator;
   readonly site?: SiteState;
 
   /** `shard` and `held`, the peer's present state, are null while the peer prepares. */
@@ -180,8 +164,8 @@ export type PeerStep = Step<Peer, PeerMessage>;
 export const rankOf = ({ samples, state }: Held): Rank => ({ samples, digest: state.blob });
 
 /** Whether no round follows the state that the peer holds. */
-export const holdsLastState = ({ held, options, site }: Peer): boolean =>
-  held !== null && (held.round >= options.rounds || typeof site?.stopped === 'string');
+export const holdsLastState = ({ held, options, coordinator }: Peer): boolean =>
+  held !== null && (held.round >= options.rounds || typeof coordinator?.stopped === 'string');
 
 /** Whether the peer only waits for other peers, with no task, transfer or all-reduce under way. */
 export const isIdle = ({ phase }: Peer): boolean =>

@@ -2,10 +2,14 @@
  * A swarm of sites stops before its last round if too few can train. Each peer decides that by itself, and then ends as
  * after the last round. Until it closes, it goes on if enough sites return.
  */
-import type { NodeId } from '../../../kernel/ids.ts';
-import { describeMissingSites } from '../../../protocols/learning/learner/attendance.ts';
+import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
+import {
+  changeCoordinator,
+  describeMissingSites,
+  listSites,
+  stopTraining,
+} from '../../../protocols/learning/learner/coordinator.ts';
 import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
-import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { sendStatus } from './presence.ts';
 import { proceed } from './rounds.ts';
@@ -25,7 +29,7 @@ export function reviseStop(step: PeerStep): void {
   const able = ablePeersOf(peer);
   const present = able.filter((node) => node === peer.self || peer.heard.some((one) => one.peer === node));
   if (present.length >= leastMembers(setup)) return resumeIfStopped(step);
-  if (site.stopped !== null) return;
+  if (peer.coordinator!.stopped !== null) return;
 
   // While no site has ended its training, the absent ones are awaited without a limit, as in any swarm.
   const hasAnyEnded = able.length < setup.peers.length || Object.keys(peer.finishers).length > 0;
@@ -40,8 +44,8 @@ export function reviseStop(step: PeerStep): void {
 
 function stop(step: PeerStep, remaining: readonly NodeId[]): void {
   const { round } = step.state.held!;
-  const reason = describeShortage(step.state, remaining);
-  changeSite(step, { stopped: reason });
+  stopTraining(step, describeShortage(step.state, remaining));
+  const reason = step.state.coordinator!.stopped!;
   step.observe('swarm-stopped', { round, reason, warning: `the swarm stops after round ${round}: ${reason}` });
 
   saveAndEvaluateIfLast(step);
@@ -49,10 +53,10 @@ function stop(step: PeerStep, remaining: readonly NodeId[]): void {
 }
 
 function resumeIfStopped(step: PeerStep): void {
-  const hasStopped = step.state.site!.stopped !== null;
-  changeSite(step, { stopped: null, tooFewSince: null });
-  if (!hasStopped) return;
+  changeSite(step, { tooFewSince: null });
+  if (step.state.coordinator!.stopped === null) return;
 
+  changeCoordinator(step, { stopped: null });
   step.set({ saved: null, lingers: 0 });
   // A later start must take the newest checkpoint, and not the state at which the peer had stopped.
   step.save(lastStateKey, null, 'resumed');
@@ -60,12 +64,8 @@ function resumeIfStopped(step: PeerStep): void {
   sendStatus(step);
 }
 
-function describeShortage({ setup, site }: Peer, remaining: readonly NodeId[]): string {
-  const lacking = setup.peers.filter((node) => !remaining.includes(node));
-  const missing = lacking.map((node) => {
-    const reason = site!.leftOut[node];
-    return { site: node, leftOut: reason === undefined ? null : { reason } };
-  });
-  const count = `${remaining.length} of ${setup.peers.length} sites can train`;
-  return toShortText(`${count}, and a group needs ${leastMembers(setup)}. ${describeMissingSites(missing)}`);
+function describeShortage(peer: Peer, remaining: readonly NodeId[]): string {
+  const sites = listSites(peer).sort((a, b) => compareNodeIds(a.site, b.site));
+  const missing = describeMissingSites(sites.filter(({ site }) => !remaining.includes(site)));
+  return `${remaining.length} of ${sites.length} sites can train, and a group needs ${leastMembers(peer.setup)}. ${missing}`;
 }

@@ -1,20 +1,13 @@
 /** How a peer's training ends: with an update, a refusal of the local learner, or a failed task. */
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
-import { failedTrainingsMax, failedTrainingsReason } from '../../../protocols/learning/learner/attendance.ts';
+import { countFailedTraining, failedTrainingsMax } from '../../../protocols/learning/learner/attendance.ts';
 import type { TrainedUpdate } from '../../../protocols/learning/learner/commands.ts';
-import {
-  checkUpdate,
-  logRefusalRelease,
-  type LearnerRefusal,
-} from '../../../protocols/learning/learner/local-learner.ts';
+import { checkUpdate, type LearnerRefusal } from '../../../protocols/learning/learner/local-learner.ts';
 import { costsBudget } from '../../../protocols/learning/learner/site.ts';
-import { failingReason } from '../../../protocols/learning/training/contributions.ts';
 import { trainsAtSites } from '../../../protocols/learning/training/site-metrics.ts';
 import { speedOf } from '../../../protocols/swarm/rules.ts';
-import { leaveOut, warnAndLeaveOut } from './leaving.ts';
-import { sendStatus, othersOf } from './presence.ts';
+import { leaveOut, sendStatus, othersOf } from './presence.ts';
 import { proceed, restAfterFailure } from './rounds.ts';
-import { changeSite } from './site.ts';
 import type { Peer, PeerStep } from './step.ts';
 
 /** Takes the result of a training, and looks for a group. */
@@ -25,10 +18,7 @@ export function finishTraining(
 ): void {
   const peer = step.state;
   const refusal = checkUpdate(step, trained);
-  if (refusal !== undefined) {
-    leaveOut(step, refusal.reason);
-    return proceed(step);
-  }
+  if (refusal !== undefined) return takeRefusal(step, refusal);
 
   const isFirst = peer.speed === 0;
   step.set({
@@ -36,7 +26,6 @@ export function finishTraining(
     optimizerState: trained.optimizerState ?? null,
     update: { vector: trained.update, samples, ...(peer.local && { rows: countedRows(peer, trained.samples) }) },
   });
-  if (peer.site !== undefined) changeSite(step, { chargedFailures: 0 });
   step.observe('swarm-trained', { round: peer.held!.round + 1, steps: peer.steps, speed: peer.speed });
 
   // The leader needs a speed to know how long to wait.
@@ -48,10 +37,10 @@ export function finishTraining(
 const countedRows = ({ self, options }: Peer, rows: number): number =>
   Math.min(rows, options.consent?.rowsAt?.[self] ?? rows);
 
-/** Takes the vault's refusal to open the rows for a training. */
+/** Takes the local learner's refusal to give an update. */
 export function takeRefusal(step: PeerStep, { reason, isFinal }: LearnerRefusal): void {
   if (!isFinal) return restAfterFailure(step, reason);
-  leaveOut(step, reason);
+  leaveOut(step, { reason });
   proceed(step);
 }
 
@@ -60,20 +49,14 @@ export function takeRefusal(step: PeerStep, { reason, isFinal }: LearnerRefusal)
  * training costs budget, so the site warns its owner of every such failure.
  */
 export function takeFailedTraining(step: PeerStep, reason: string): void {
-  const { options, site, steps, held, local } = step.state;
+  const { options, steps, held, local } = step.state;
   if (local?.unfinished?.isInterrupted) return proceed(step);
   const isCounted = costsBudget(options) || (trainsAtSites(options) && reason !== deviceFailed);
   if (!isCounted) return restAfterFailure(step, reason);
 
-  const chargedFailures = site!.chargedFailures + 1;
-  changeSite(step, { chargedFailures });
-  if (trainsAtSites(options)) {
-    logRefusalRelease(step, { round: held!.round + 1, to: othersOf(step.state), reason: failingReason });
-  }
-  const warning = `a training failed after its budget was charged (attempt ${chargedFailures} of ${failedTrainingsMax})`;
+  const attempt = (local!.failedTrainings ?? 0) + 1;
+  const warning = `a training failed after its budget was charged (attempt ${attempt} of ${failedTrainingsMax})`;
   if (costsBudget(options)) step.observe('swarm-charge-lost', { steps, warning });
-  if (chargedFailures < failedTrainingsMax) return restAfterFailure(step, reason);
-
-  warnAndLeaveOut(step, failedTrainingsReason);
-  proceed(step);
+  const refusal = countFailedTraining(step, { round: held!.round + 1, to: othersOf(step.state) });
+  takeRefusal(step, refusal ?? { reason, isFinal: false });
 }

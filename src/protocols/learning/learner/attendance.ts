@@ -1,20 +1,21 @@
 /**
- * Which sites a training waits for and for how long (`awaitSites`), and how a learner tells the other learners that it
- * has stopped training. Such a learner is *left out*.
+ * How long a training waits for sites (`awaitSites`), and how a learner stops training while the others go on. Such a
+ * learner is *left out*. coordinator.ts keeps track of the other sites.
  */
 import * as Schema from 'effect/Schema';
 import { described, DurationUs } from '../../../authoring/protocols/schemas/quantities.ts';
 import { idleIf, type IdleKeys } from '../../../authoring/protocols/sections/idle-keys.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
-import type { RecordCommand } from '../../../kernel/contract.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { fewOf } from '../../../ml/data/own-samples.ts';
+import { failingReason } from '../training/contributions.ts';
 import { toShortText, ShortTextSchema } from '../training/messages.ts';
-import { declinersOf } from '../training/options.ts';
 import { trainsAtSites } from '../training/site-metrics.ts';
-import { logRefusalRelease, type LocalStep } from './local-learner.ts';
-import { observation } from './observations.ts';
-import { learnersOf, type LearnerOptions } from './options.ts';
+import {
+  changeLocal,
+  logRefusalRelease,
+  observeSiteLeft,
+  type Destination,
+  type LearnerRefusal,
+  type LocalStep,
+} from './local-learner.ts';
 import { whyNoUpdate } from './releases.ts';
 
 /** A section spreads these fields into its schema. */
@@ -38,23 +39,6 @@ export const idleAttendanceKeys: readonly IdleKeys[] = [
   idleIf(['consent.rowsAt'], () => true, 'only sites count by their rows here'),
 ];
 
-/**
- * Whether a learner will start: it is in the network, and has not declined. A learner that is not expected counts as
- * absent until it joins.
- */
-export function isExpected(config: ValueMap, { learners }: LearnerOptions, site: NodeId): boolean {
-  const knownNodes = config['known'] as Readonly<Record<string, readonly NodeId[]>>;
-  return knownNodes[learners.role]?.includes(site) === true && declinersOf(config).decliners?.includes(site) !== true;
-}
-
-/** The warning that the first round waits for these sites. */
-export function sitesAbsent(options: LearnerOptions, absent: readonly NodeId[]): RecordCommand {
-  const absentSites = `${absent.length} of ${learnersOf(options).length} sites (${fewOf(absent)})`;
-  return observation('sites-absent', {
-    warning: `the training waits for ${absentSites}, at most for the time of awaitSites`,
-  });
-}
-
 /** Why a site trains no more. A site that has trained before still evaluates, and gets the model. */
 export type LeftOutReason = typeof LeftOutSchema.Type;
 export const LeftOutSchema = Schema.Struct({
@@ -64,36 +48,39 @@ export const LeftOutSchema = Schema.Struct({
   evaluates: Schema.optionalKey(Schema.Literal(true)),
 });
 
+/** Whether a site neither sends nor gets models. One that has only spent its budget is not excluded. */
+export const isExcluded = (leftOut: LeftOutReason | null | undefined): boolean => leftOut?.wantsModel === false;
+
+/** Whether a site's held-out rows count. */
+export const canEvaluate = (leftOut: LeftOutReason | null | undefined): boolean =>
+  !isExcluded(leftOut) || leftOut!.evaluates === true;
+
 /** Each attempt costs budget, so a site gives up once its task has refused this many trainings in a row. */
 export const failedTrainingsMax = 3;
 
 /** The reason that other nodes are given when a site gives up. The task's own reason may quote rows. */
-export const failedTrainingsReason = `its training failed ${failedTrainingsMax} times in a row (its own log says why)`;
+const failedTrainingsReason = `its training failed ${failedTrainingsMax} times in a row (its own log says why)`;
 
-type Leaving = Parameters<typeof logRefusalRelease>[1] & { readonly hasTrained: boolean };
+/** Whether the latest training of the node's own site has failed. Only a training at sites tells the others so. */
+export const isFailing = ({ options, local }: Pick<LocalStep['state'], 'options' | 'local'>): boolean =>
+  trainsAtSites(options) && (local?.failedTrainings ?? 0) > 0;
 
-/** Writes the reason into the owner's log, and returns what the site tells the other sites. */
-export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leaving): LeftOutReason {
+/** Counts a failed training, and gives a refusal if the site gives up. `told` names the nodes that hear of failures. */
+export function countFailedTraining(step: LocalStep, told?: Destination): LearnerRefusal | undefined {
+  const failedTrainings = (step.state.local!.failedTrainings ?? 0) + 1;
+  changeLocal(step, { failedTrainings });
+  if (told !== undefined && isFailing(step.state)) logRefusalRelease(step, { ...told, reason: failingReason });
+  return failedTrainings < failedTrainingsMax ? undefined : observeSiteLeft(step, failedTrainingsReason);
+}
+
+type Leaving = Destination & { readonly reason: string; readonly hasTrained: boolean };
+
+/** Leaves the site out until its next start, and writes into the owner's log that the other nodes hear the reason. */
+export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leaving): void {
   const { options, local } = step.state;
   logRefusalRelease(step, refusal);
-  const hasTakenPart = hasTrained || (local?.stepsCharged ?? 0) > 0;
+  const hasTakenPart = hasTrained || local!.stepsCharged > 0;
   const evaluates = trainsAtSites(options) && refusal.reason === failedTrainingsReason;
   const wantsModel = hasTakenPart && whyNoUpdate(options) === undefined;
-  return { reason: toShortText(refusal.reason), wantsModel, ...(evaluates && { evaluates }) };
+  changeLocal(step, { leftOut: { reason: toShortText(refusal.reason), wantsModel, ...(evaluates && { evaluates }) } });
 }
-
-/** A site that does not train. It is left out, or else silent if `leftOut` is null. */
-type MissingSite = { readonly site: NodeId; readonly leftOut: Pick<LeftOutReason, 'reason'> | null };
-
-/** Names the sites, grouped by their reason. */
-export function describeMissingSites(missing: readonly MissingSite[]): string {
-  const byReason = Map.groupBy(missing, ({ leftOut }) => leftOut?.reason ?? 'no answer');
-  const parts = [...byReason].map(
-    ([reason, sitesWithReason]) => `${fewOf(sitesWithReason.map(({ site }) => site))}: ${reason}`,
-  );
-  return parts.join('; ');
-}
-
-/** The reason of a training that stops for lack of sites. */
-export const describeLackOfSites = (missing: readonly MissingSite[]): string =>
-  toShortText(`too few sites can train (${describeMissingSites(missing)})`);

@@ -25,9 +25,10 @@ import type { OwnSpending } from '../private-training/step-count.ts';
 import { describeActRefusal, type Paid } from '../private-training/worker-acts.ts';
 import type { SiteReport } from '../training/site-figures.ts';
 import { batchOfSteps, siteDataOf } from '../training/site-options.ts';
+import type { LeftOutReason } from './attendance.ts';
 import { evaluateCommand, trainCommand, type LocalSteps, type OwnShard, type TrainedUpdate } from './commands.ts';
 import { addComparison, addReleasedFigures, comparisonIn, isComparisonDue, observeComparison } from './comparison.ts';
-import { observation, roundEvaluated } from './observations.ts';
+import { observation, roundEvaluated, taskFailed } from './observations.ts';
 import type { LearnerOptions } from './options.ts';
 import { logRelease, releasableReport, reportEntry, updateEntry, warnOfSmallCount, whyNoUpdate } from './releases.ts';
 import {
@@ -51,6 +52,9 @@ export type LocalState = Pick<TrainingNode, 'host' | 'sealedRows'> & {
   /** The noisy steps that this site has paid for in this training, also before a restart. */
   readonly stepsCharged: number;
   readonly isByPerson?: true;
+  /** Why the site trains no more, and how many trainings in a row have failed (attendance.ts). */
+  readonly leftOut?: LeftOutReason;
+  readonly failedTrainings?: number;
   /** The key of the evaluation that also compares the last model. */
   readonly comparingKey?: string;
   /** The SHA-256 of the model that the site has last compared with one of its own. */
@@ -162,7 +166,7 @@ export function requestGuardedTraining(
   const { options } = step.state;
   assert(whyNoUpdate(options) === undefined, 'a site that has refused a training does not train');
   assert(options.privacy?.mechanism !== 'dp-fedavg', 'only federated rounds add the noise of dp-fedavg');
-  changeState(step, { round: order.round });
+  changeLocal(step, { round: order.round });
   const furthest = costsBudget(options) && { furthestRound: order.furthestRound ?? order.round };
   const pending = { key, round: order.round, steps: order.steps, input: order.input, ...furthest };
   const needsSealing = options.consent?.rows === 'dealt' && localOf(step).sealedRows === null;
@@ -173,7 +177,7 @@ export function requestGuardedTraining(
 
 const localOf = ({ state }: LocalStep): LocalState => present(state.local, 'the state of a local learner');
 
-function changeState(step: LocalStep, changes: Partial<LocalState>): void {
+export function changeLocal(step: LocalStep, changes: Partial<LocalState>): void {
   step.state.local = { ...localOf(step), ...changes };
 }
 
@@ -223,14 +227,14 @@ export function handleLearnerEvent(step: LocalStep, event: LearnerEvent): Learne
 function takeRevocation(step: LocalStep, event: VaultEvent): void {
   const { round, unfinished } = localOf(step);
   const isErased = event.type === 'vaultDone' && (event.results[0] as Revoked).isErased === true;
-  if (isErased && unfinished) changeState(step, { unfinished: { ...unfinished, isInterrupted: true } });
+  if (isErased && unfinished) changeLocal(step, { unfinished: { ...unfinished, isInterrupted: true } });
   step.commands.push(...finishRevocation(round, event));
 }
 
 function restore(step: LocalStep, records: ValueMap): void {
   const { options } = step.state;
   if (options.consent?.rows === 'enrolled') {
-    changeState(step, { sealedRows: (records[personalRowsKey] ?? null) as BlobRef | null });
+    changeLocal(step, { sealedRows: (records[personalRowsKey] ?? null) as BlobRef | null });
   }
   if (costsBudget(options)) askVault(step, countingTicket, countingCalls(step, 0));
 }
@@ -239,13 +243,13 @@ function takeVaultResults(step: LocalStep, ticket: Value, results: readonly Valu
   if (ticket === countingTicket) return takeCount(step, results);
   const { awaits, ...pending } = ticket as Ticket;
   if (awaits === 'sealing') {
-    changeState(step, { sealedRows: results[0] as BlobRef });
+    changeLocal(step, { sealedRows: results[0] as BlobRef });
     return void step.commands.push(beginAccess(accessOf(step, pending)));
   }
   if (awaits === 'opening' && costsBudget(step.state.options)) takeCount(step, results);
   if (awaits === 'opening' && step.state.options.consent !== undefined) {
     const { persons } = results.at(-1) as Paid;
-    changeState(step, { unfinished: { paid: { persons }, steps: pending.steps, isInterrupted: false } });
+    changeLocal(step, { unfinished: { paid: { persons }, steps: pending.steps, isInterrupted: false } });
   }
   step.commands.push(...continueAccess(accessOf(step, pending), awaits, results.at(-1)!).commands);
 }
@@ -261,14 +265,15 @@ function takeVaultRefusal(step: LocalStep, event: Extract<VaultEvent, { type: 'v
 
 /** Checks a training's count of rows against the site's policy. With a refusal, the update must be dropped. */
 export function checkUpdate(step: LocalStep, { samples }: Pick<TrainedUpdate, 'samples'>): LearnerRefusal | undefined {
-  if (step.state.local?.unfinished) changeState(step, { unfinished: null });
+  if (step.state.local?.unfinished) changeLocal(step, { unfinished: null });
+  if (step.state.local?.failedTrainings) changeLocal(step, { failedTrainings: 0 });
   step.commands.push(...warnOfSmallCount(step.state, samples));
   const reason = whyNoUpdate(step.state.options, samples);
   return reason === undefined ? undefined : observeSiteLeft(step, reason);
 }
 
 /** Where something goes, for the owner's log. */
-type Destination = { readonly round: number; readonly to: NodeId | readonly NodeId[] };
+export type Destination = { readonly round: number; readonly to: NodeId | readonly NodeId[] };
 
 /** Observes that an update, or what is computed from it, leaves the site. One training has one `update`. */
 export function observeUpdateRelease(
@@ -307,7 +312,7 @@ export function requestEvaluation(step: LocalStep, key: string, model: Evaluated
   if (command === undefined) return false;
 
   // The other nodes wait for the last evaluation and for nothing after it, so a site compares its own model then.
-  if (model.owner === undefined && isComparisonDue(options, model.round)) changeState(step, { comparingKey: key });
+  if (model.owner === undefined && isComparisonDue(options, model.round)) changeLocal(step, { comparingKey: key });
   commands.push(command.type === 'compute' ? addComparisonIfChosen(step, command) : command);
   return true;
 }
@@ -331,8 +336,22 @@ export function finishEvaluation(step: LocalStep, model: Evaluated & Destination
 
   const comparison = comparisonIn(result);
   if (comparison !== undefined) {
-    changeState(step, { compared: comparison.weights });
+    changeLocal(step, { compared: comparison.weights });
     commands.push(observeComparison(comparison));
   }
   return releasable;
+}
+
+/** How a task has ended, as `computed` or `computeFailed` says. */
+export type TaskOutcome = { readonly key: string; readonly task: string } & ({ result: Value } | { reason: string });
+
+/** `finishEvaluation` for a task that may have failed. The reason may quote rows, so it stays at the site. */
+export function takeEvaluationOutcome(
+  step: LocalStep,
+  model: Evaluated & Destination,
+  outcome: TaskOutcome,
+): SiteReport {
+  if ('result' in outcome) return finishEvaluation(step, model, outcome.result);
+  step.commands.push(taskFailed(outcome.task, outcome.reason, model.round));
+  return {};
 }

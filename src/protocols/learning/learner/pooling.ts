@@ -1,7 +1,6 @@
 /**
- * Pools the metrics (*figures*) that sites measure on their held-out rows, in a training without a committee of
- * aggregators. Each figure is a mean weighted by the sites' counts. A report may arrive twice, late, or before the node
- * has the model.
+ * Pools the metrics (*figures*) that sites measure on their held-out rows, in every way of training. Each figure is a
+ * mean weighted by the sites' counts. A report may arrive twice, late, or before the node has the model.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema } from '../../../authoring/protocols/message-definitions.ts';
@@ -16,6 +15,7 @@ import {
   shownEvaluation,
   SiteReportSchema,
   type PooledEvaluation,
+  type SiteReport,
 } from '../training/site-figures.ts';
 import type { Sites } from '../training/site-options.ts';
 
@@ -40,17 +40,21 @@ export const reportsKept = 8;
 
 const isSameModel = (a: ModelName, b: ModelName): boolean => a.round === b.round && a.weights === b.weights;
 
-/** Adds a site's report, replacing an earlier report on that model. Impossible metrics count as a failed evaluation. */
+/** Why a site's report does not count; undefined if it does. */
+export function faultOfReport({ test, training, hasFailed }: SiteReport, sites: Sites): string | undefined {
+  if (hasFailed) return 'its evaluation failed, and its own log says why';
+  return [test, training].map((figures) => figures && faultOfFigures(figures, sites)).find(Boolean);
+}
+
+/** Adds a site's report, replacing an earlier report on that model. A faulty report counts as a failed evaluation. */
 export function addSiteReport(
   reports: ReportsBySite,
   site: NodeId,
   newReport: ModelReport,
   sites: Sites,
 ): ReportsBySite {
-  const { test, training } = newReport.report;
-  const isAbsurd = [test, training].some((figures) => figures && faultOfFigures(figures, sites) !== undefined);
-  const checkedReport: ModelReport = isAbsurd ? { ...newReport, report: { hasFailed: true } } : newReport;
-
+  const isFaulty = faultOfReport(newReport.report, sites) !== undefined;
+  const checkedReport: ModelReport = isFaulty ? { ...newReport, report: { hasFailed: true } } : newReport;
   const otherReports = (reports[site] ?? []).filter((earlierReport) => !isSameModel(earlierReport, newReport));
   return { ...reports, [site]: [...otherReports, checkedReport].slice(-reportsKept) };
 }

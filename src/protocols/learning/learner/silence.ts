@@ -18,6 +18,8 @@ export interface SilenceRule {
   readonly suspicion?: SuspicionOptions;
 }
 
+export type Presence = 'heard' | 'silent' | 'absent';
+
 /** How many heartbeats a peer of gossip or of a swarm may miss. */
 export const silentBeatsMax = 3;
 
@@ -30,11 +32,7 @@ export const ruleInPeriods = (periodsMax: number, periodUs: Micros, awaitUs: Mic
 });
 
 /** Judges a site whose latest message came `length` ago. `pulse` describes the intervals between its heartbeats. */
-export function judgeSilence(
-  rule: SilenceRule,
-  length: number,
-  pulse?: HeartbeatStatistics,
-): 'heard' | 'silent' | 'absent' {
+export function judgeSilence(rule: SilenceRule, length: number, pulse?: HeartbeatStatistics): Presence {
   const { silentFrom = Infinity, absentFrom = Infinity, suspicion } = rule;
   if (length >= absentFrom) return 'absent';
   const isUnlikely = suspicion && pulse && isSuspect(pulse, pulse.heardUs + length, suspicion);

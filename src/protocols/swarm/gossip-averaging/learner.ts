@@ -24,6 +24,7 @@ import {
   type OwnShard,
   type TrainedUpdate,
 } from '../../learning/learner/commands.ts';
+import type { Coordinator } from '../../learning/learner/coordinator.ts';
 import {
   ownShardOf,
   observeUpdateRelease,
@@ -39,7 +40,7 @@ import { firstLink, hearModel, heededOf, refuseModel, roundOfNeighbours, type Li
 import { gossipMixTask, type Mixed, type MixInput } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
 import type { GossipAveragingMessage, ScoringMessage, SiteStatusSent } from './protocol.ts';
-import { awaitsTimelyNeighbour, rowsOf, siteFieldsOf, type SiteState } from './site-state.ts';
+import { awaitsTimelyNeighbour, rowsOf, siteFieldsOf, type GossipStatus, type SiteState } from './site-state.ts';
 import { neighboursOf } from './topology.ts';
 
 /** The phases in which a task runs; each is the key of its task. */
@@ -71,8 +72,9 @@ export type Learner = {
   /** Of the mix under way: its neighbours, and the round that the node catches up with. */
   readonly mixed: readonly NodeId[];
   readonly catchesUp: number | null;
-  /** These two exist only with sites, noise or consents. */
+  /** These three exist only with sites, noise or consents. */
   readonly local?: LocalState;
+  readonly coordinator?: Coordinator<GossipStatus>;
   readonly site?: SiteState;
 };
 
@@ -345,10 +347,10 @@ export function hearNeighbour(step: GossipStep, from: NodeId, message: GossipAve
 
 /** How long beyond `wait` the node waits for models that may still come. A silent site is no neighbour any more. */
 export function graceUsOf(learner: Learner): number {
-  const { options, site, round } = learner;
+  const { options, site, coordinator, round } = learner;
   const graceUs = Math.max(0, (options.waitGraceUs ?? 0) - options.wait);
   const hasEndedEarlier = ({ node }: Link): boolean =>
-    site?.others.some((other) => other.site === node && other.hasEnded && other.round < round) === true;
+    coordinator?.others.some((other) => other.site === node && other.hasEnded && other.round < round) === true;
   if (listAwaitedLinks(learner).every(hasEndedEarlier)) return 0;
   // Only sites send statuses.
   return site === undefined ? Math.min(graceUs, blindWaitUsMax) : graceUs;

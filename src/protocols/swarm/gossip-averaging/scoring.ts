@@ -6,17 +6,17 @@
  * A stream keeps its order, so a *scorer* that lacks the model knows that the copy was lost, and no slow link carries a
  * needless copy.
  */
-import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { finishEvaluation, requestEvaluation } from '../../learning/learner/local-learner.ts';
-import { taskFailed } from '../../learning/learner/observations.ts';
+import { canEvaluate } from '../../learning/learner/attendance.ts';
+import { coordinatorOf, findOther } from '../../learning/learner/coordinator.ts';
+import { requestEvaluation, takeEvaluationOutcome, type TaskOutcome } from '../../learning/learner/local-learner.ts';
 import { addSiteReport, poolReports, type ModelReport, type ReportsBySite } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
 import type { Learner, GossipStep } from './learner.ts';
-import { changeSite, hasSafelyEnded, isAbsent, isExcluded, isSilent, siteOf, type OtherSite } from './site-state.ts';
+import { changeSite, hasSafelyEnded, othersOf, siteOf, type OtherSite } from './site-state.ts';
 
 type LastModel = { readonly round: number; readonly weights: BlobRef };
 
@@ -42,16 +42,19 @@ function change(step: GossipStep, changes: Partial<Scoring>): void {
   changeSite(step, { scoring: { ...siteOf(step.state).scoring!, ...changes } });
 }
 
-/** Whether a site scores models. A site whose training fails keeps no model, but its held-out rows still count. */
-export const canScore = (site: Pick<OtherSite, 'leftOut'>): boolean =>
-  !isExcluded(site) || site.leftOut!.evaluates === true;
+/** Whether this site scores models. A site whose training fails keeps no model, but its held-out rows still count. */
+export const canScore = (learner: Learner): boolean =>
+  siteOf(learner).scoring !== undefined && canEvaluate(learner.local!.leftOut);
 
 // The owner of a model
 
 function lacksScore(learner: Learner, scorer: NodeId): boolean {
-  const { scoring, isDelivered, evaluation, others: otherModels } = siteOf(learner);
+  const { scoring, isDelivered, evaluation } = siteOf(learner);
   if (scoring === undefined || isDelivered || learner.round === 0 || evaluation?.round === learner.round) return false;
-  return !(scorer in scoring.scores) && otherModels.some((other) => other.site === scorer && canScore(other));
+  return (
+    !(scorer in scoring.scores) &&
+    othersOf(learner).some(({ site, leftOut }) => site === scorer && canEvaluate(leftOut))
+  );
 }
 
 /** The field of a status that asks its receiver for a score. Only a saved model is final. */
@@ -65,9 +68,9 @@ export function askForScore(learner: Learner, scorer: NodeId): { readonly copies
  * carries its own model.
  */
 export function awaitsScores(learner: Learner): boolean {
-  const isAlive = (other: OtherSite): boolean =>
-    other.hasEnded ? !isAbsent(learner.options, other) : !isSilent(learner.options, other);
-  return siteOf(learner).others.some((other) => isAlive(other) && lacksScore(learner, other.site));
+  const isAlive = ({ hasEnded, presence }: OtherSite): boolean =>
+    hasEnded ? presence !== 'absent' : presence === 'heard';
+  return othersOf(learner).some((other) => isAlive(other) && lacksScore(learner, other.site));
 }
 
 /** Sends the last model to a site that has received none of the `copies` that it was sent. */
@@ -92,7 +95,8 @@ export function takeScore(step: GossipStep, from: NodeId, { round, weights, repo
 /** Pools the metrics of this site's last model, and adds the metrics that the sites measured for their own models. */
 export function poolScores(learner: Learner): PooledEvaluation | undefined {
   const { self, round } = learner;
-  const { scoring, reports } = siteOf(learner);
+  const { scoring } = siteOf(learner);
+  const { reports } = coordinatorOf(learner);
   if (scoring === undefined) return poolReports(reports, { round });
 
   const scores = { ...scoring.scores, [self]: reports[self] ?? [] };
@@ -125,28 +129,25 @@ function sendScore(step: GossipStep, owner: NodeId, { round, weights }: LastMode
 
 /** Answers a status that asks for a score of its sender's model of this round. */
 export function answerOwner(step: GossipStep, owner: NodeId, round: number, copies: number): void {
-  const site = siteOf(step.state);
-  if (site.scoring === undefined || !canScore(site)) return;
+  if (!canScore(step.state)) return;
 
-  const ownersModel = site.scoring.taken[owner];
+  const ownersModel = siteOf(step.state).scoring!.taken[owner];
   if (ownersModel === undefined || ownersModel.round < round) step.send(owner, { kind: 'LastModelWanted', copies });
   else if (ownersModel.report !== null) sendScore(step, owner, ownersModel, ownersModel.report);
 }
 
 /** Scores at most one model of a site for each round, since every score releases information about this site's rows. */
 export function scoreModel(step: GossipStep, owner: NodeId, { round, weights }: LastModel): void {
-  const site = siteOf(step.state);
-  const isAsked = site.others.some((other) => other.site === owner && other.wantsScore === true);
-  if (site.scoring === undefined || !canScore(site) || !isAsked || round > step.state.options.rounds) return;
-  const previousModel = site.scoring.taken[owner];
+  const isAsked = findOther(step.state, owner)?.wantsScore === true;
+  if (!canScore(step.state) || !isAsked || round > step.state.options.rounds) return;
+  const { taken } = siteOf(step.state).scoring!;
+  const previousModel = taken[owner];
   if (previousModel !== undefined && (previousModel.round >= round || previousModel.report === null)) return;
 
   const model = { round, weights };
   if (!requestEvaluation(step, keyPrefix + owner, { ...model, owner })) return sendScore(step, owner, model, {});
-  change(step, { taken: { ...site.scoring.taken, [owner]: { ...model, report: null } } });
+  change(step, { taken: { ...taken, [owner]: { ...model, report: null } } });
 }
-
-type TaskOutcome = { readonly key: string; readonly task: string } & ({ result: Value } | { reason: string });
 
 /**
  * Sends the owner the metrics that may leave this site. After a failure of the device, the owner's next status restarts
@@ -155,11 +156,7 @@ type TaskOutcome = { readonly key: string; readonly task: string } & ({ result: 
 export function finishScoring(step: GossipStep, outcome: TaskOutcome): void {
   const owner = outcome.key.slice(keyPrefix.length);
   const { [owner]: model, ...otherModels } = siteOf(step.state).scoring!.taken;
-  if ('result' in outcome) {
-    return sendScore(step, owner, model!, finishEvaluation(step, { ...model!, to: owner, owner }, outcome.result));
-  }
-
-  step.issue(taskFailed(outcome.task, outcome.reason, model!.round));
-  if (outcome.reason === deviceFailed) change(step, { taken: otherModels });
-  else sendScore(step, owner, model!, {});
+  const report = takeEvaluationOutcome(step, { ...model!, to: owner, owner }, outcome);
+  if ('reason' in outcome && outcome.reason === deviceFailed) change(step, { taken: otherModels });
+  else sendScore(step, owner, model!, report);
 }

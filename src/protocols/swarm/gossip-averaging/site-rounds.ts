@@ -2,19 +2,13 @@
  * The rounds of a gossip learner with sites, noise or consents. It trains and evaluates through the local learner, and
  * exchanges models as learner.ts does. `proceed` runs after each of the other handlers.
  */
-import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
-import {
-  describeLackOfSites,
-  failedTrainingsMax,
-  failedTrainingsReason,
-  leaveTraining,
-  sitesAbsent,
-} from '../../learning/learner/attendance.ts';
+import { countFailedTraining, isExcluded, leaveTraining } from '../../learning/learner/attendance.ts';
 import type { TrainedUpdate } from '../../learning/learner/commands.ts';
+import * as coordination from '../../learning/learner/coordinator.ts';
 import { observeFinalModel, siteRefused } from '../../learning/learner/delivery.ts';
 import {
   checkSiteFits,
@@ -32,9 +26,6 @@ import { isEvaluated } from '../../learning/learner/options.ts';
 import { poolReports, roundPooled } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
 import { silentBeatsMax } from '../../learning/learner/silence.ts';
-import { joinCounts } from '../../learning/private-training/spending.ts';
-import { addReasons, type ModelLineage } from '../../learning/training/contributions.ts';
-import { keepEarlier } from '../../learning/training/earlier-figures.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
 import { trainsAtSites } from '../../learning/training/site-metrics.ts';
 import {
@@ -56,29 +47,23 @@ import { mixesToOneModel } from './options.ts';
 import type { ModelGossiped } from './protocol.ts';
 import { awaitsScores, canScore, poolScores } from './scoring.ts';
 import {
+  areOthersExcluded,
   beatsAwaited,
   changeSite,
   hasSafelyEnded,
-  neighboursSpendingOf,
-  isAbsent,
-  isExcluded,
-  isSilent,
+  isSelfExcluded,
   membersOf,
+  othersOf,
+  silenceRuleOf,
   siteFieldsOf,
   siteOf,
   type OtherSite,
 } from './site-state.ts';
-import { announceStatus, keepFigures, publicRoundOf, relink, sendHeartbeats } from './site-statuses.ts';
+import { announceStatus, publicRoundOf, relink, sendHeartbeats } from './site-statuses.ts';
 
-const otherSitesOf = (learner: Learner): NodeId[] => siteOf(learner).others.map(({ site }) => site);
+const otherSitesOf = (learner: Learner): NodeId[] => coordination.namesOf(othersOf(learner));
 
 type Saved = ReturnType<typeof siteFieldsOf> & { readonly evaluation?: PooledEvaluation };
-
-function hearSpending(step: GossipStep, stated: PrivacySpending): void {
-  if (!stated.stepsCharged) return;
-  const { stepsCharged, isByPerson = false } = joinCounts([neighboursSpendingOf(siteOf(step.state)), stated]);
-  changeSite(step, { stepsHeard: stepsCharged, isHeardByPerson: isByPerson });
-}
 
 /** A stored model may lack its contributions. They then stay unknown, because counting only later rounds would mislead. */
 function restoreContributions(step: GossipStep, { contributions }: Saved): void {
@@ -95,10 +80,10 @@ export function restoreSite(step: GossipStep, event: Extract<LearnerEvent, { typ
   restoreLearner(step, event.records);
   const saved: Saved = step.state.round === 0 ? {} : (event.records[recordName] as ValueMap & Saved);
   const { samples = null, figures = null, evaluation = null } = saved;
-  hearSpending(step, saved);
+  coordination.noteSpending(step, saved);
   changeSite(step, { samples, figures, evaluation, savedRound: step.state.round });
   if (step.state.round > 0) restoreContributions(step, saved);
-  keepFigures(step, step.state.self, saved.figures);
+  coordination.noteReport(step, step.state.self, saved.figures);
   announceStatus(step);
   relink(step);
 }
@@ -108,9 +93,9 @@ export function restoreSite(step: GossipStep, event: Extract<LearnerEvent, { typ
 /** Every call is charged, and draws new noise. A site that cannot train passes on what it hears. */
 function train(step: GossipStep): void {
   const { weights, shard, round, optimizerState } = step.state;
-  if (siteOf(step.state).leftOut !== null || shard!.samples === 0) return computePublicModel(step);
+  if (step.state.local!.leftOut !== undefined || shard!.samples === 0) return computePublicModel(step);
   step.set({ phase: 'train', task: null });
-  const furthestRound = Math.max(round, ...siteOf(step.state).others.map((one) => one.round + (one.hasEnded ? 1 : 0)));
+  const furthestRound = Math.max(round, ...othersOf(step.state).map((one) => one.round + (one.hasEnded ? 1 : 0)));
   requestTraining(step, 'train', { weights: weights!, shard: shard!.shard, round, furthestRound, optimizerState });
 }
 
@@ -118,8 +103,9 @@ function train(step: GossipStep): void {
 function leave(step: GossipStep, { reason }: LearnerRefusal): void {
   const { state } = step;
   const hasTrained = siteOf(state).samples !== null;
-  const leftOut = leaveTraining(step, { round: state.round, to: otherSitesOf(state), reason, hasTrained });
-  changeSite(step, { leftOut, idleBeats: 0 });
+  leaveTraining(step, { round: state.round, to: otherSitesOf(state), reason, hasTrained });
+  const leftOut = state.local!.leftOut!;
+  changeSite(step, { idleBeats: 0 });
   step.issue(siteRefused(state.self, leftOut.reason));
 
   if (leftOut.wantsModel) computePublicModel(step);
@@ -128,14 +114,12 @@ function leave(step: GossipStep, { reason }: LearnerRefusal): void {
 }
 
 /** The next beat begins the training again, unless it has failed too often. */
-function restOrLeave(step: GossipStep): void {
+function restOrLeave(step: GossipStep, refusal?: LearnerRefusal): void {
   const failures = step.state.failures + 1;
   step.set({ phase: 'rest', failures });
-  if (siteOf(step.state).failedTrainings >= failedTrainingsMax) {
-    leave(step, observeSiteLeft(step, failedTrainingsReason));
-  } else if (failures >= failuresMax) {
-    leave(step, observeSiteLeft(step, `its device or disk failed ${failures} times in a row`));
-  }
+  if (refusal !== undefined) return leave(step, refusal);
+  if (failures < failuresMax) return;
+  leave(step, observeSiteLeft(step, `its device or disk failed ${failures} times in a row`));
 }
 
 /** Hands an event to the local learner. */
@@ -158,7 +142,7 @@ export function takeResult(step: GossipStep, result: Value): void {
     if (refusal !== undefined) return leave(step, refusal);
     // The count of consenting persons' rows would show a withdrawal.
     const samples = state.options.sites === undefined ? 1 : (result as TrainedUpdate).samples;
-    changeSite(step, { samples, failedTrainings: 0 });
+    changeSite(step, { samples });
   }
   takeTaskResult(step, result);
 }
@@ -173,8 +157,7 @@ export function takeFailure(
   if (state.phase === 'train') {
     step.issue(taskFailed(task, reason, state.round));
     if (state.local?.unfinished?.isInterrupted) return step.set({ phase: 'rest' });
-    if (!isOfDevice) changeSite(step, { failedTrainings: siteOf(state).failedTrainings + 1 });
-    restOrLeave(step);
+    restOrLeave(step, isOfDevice ? undefined : countFailedTraining(step));
   } else if (state.phase === 'evaluate') {
     step.issue(taskFailed(task, reason, state.round));
     step.set({ failures: state.failures + 1 });
@@ -205,8 +188,8 @@ export function takeModel(step: GossipStep, from: NodeId, message: ModelGossiped
   if (link === undefined || phase === 'ended') return;
 
   const { early } = siteOf(step.state);
-  hearSpending(step, message);
-  keepFigures(step, from, message.figures);
+  coordination.noteSpending(step, message);
+  coordination.noteReport(step, from, message.figures);
   const isEarly = phase === 'wait' && link.round === round && message.round === round + 1;
   if (isEarly) changeSite(step, { early: [...early, { from, message }] });
   else hearNeighbour(step, from, message);
@@ -238,68 +221,61 @@ function endEvaluation(step: GossipStep, report: SiteReport): void {
   const unpooled = options.sites === undefined ? null : { round, weights: weights! };
   step.set({ phase: 'ready', failures: 0 });
   changeSite(step, { figures: { round, report }, unpooled });
-  keepFigures(step, self, { round, report });
+  coordination.noteReport(step, self, { round, report });
 }
 
 /** The neighbours' figures of a round come with their next models, so they are pooled after the next mix. */
 function poolWithNeighbours(step: GossipStep): void {
-  const { unpooled, reports, earlier } = siteOf(step.state);
+  const { unpooled } = siteOf(step.state);
   if (unpooled === null) return;
-  const { round, weights } = unpooled;
   changeSite(step, { unpooled: null });
-  const { options } = step.state;
-  const pooled = poolReports(reports, { round });
+  const { options, coordinator } = step.state;
+  const pooled = poolReports(coordinator!.reports, { round: unpooled.round });
   const isRenamed = pooled !== undefined && trainsAtSites(options) && !mixesToOneModel(options);
-  const evaluation = isRenamed ? asOwnFigures(pooled) : pooled;
-  changeSite(step, keepEarlier(options, earlier, evaluation));
-  step.issue(roundPooled(round, weights, evaluation));
+  coordination.closePool(step, unpooled, isRenamed ? asOwnFigures(pooled) : pooled);
 }
 
 // Between rounds
 
-/** The sites that this one has yet to hear of. Only a training that has not begun waits long for them. */
-function listUnheard(learner: Learner): NodeId[] {
-  const { others } = siteOf(learner);
-  const hasBegun = [learner, ...others].some(({ round }) => round > 0);
-  const isGivenUp = (other: OtherSite): boolean => (hasBegun ? isSilent : isAbsent)(learner.options, other);
-  return others.filter((other) => !other.hasSpoken && !isGivenUp(other)).map(({ site }) => site);
+/** Whether this site has yet to hear of another. Only a training that has not begun waits for a silent site. */
+function awaitsUnheard(learner: Learner): boolean {
+  const hasBegun = [learner, ...othersOf(learner)].some(({ round }) => round > 0);
+  return coordination.listUnheard(learner).some(({ presence }) => !hasBegun || presence === 'heard');
 }
 
 /** Whether another round with these sites can teach this one anything. */
 function canGoOnWith(learner: Learner, sites: readonly OtherSite[]): boolean {
-  const { others, leftOut } = siteOf(learner);
   const isAhead = ({ round }: OtherSite): boolean => round > learner.round;
-  const partners = sites.filter((other) => !isExcluded(other) && (!other.hasEnded || isAhead(other)));
+  const partners = sites.filter((other) => !isExcluded(other.leftOut) && (!other.hasEnded || isAhead(other)));
   if (partners.length + 1 < leastUpdates(learner.options.rule)) return false;
-  if (partners.length === 0 && !others.every(isExcluded)) return false;
-  return leftOut === null || partners.some((other) => other.leftOut === null || isAhead(other));
+  if (partners.length === 0 && !areOthersExcluded(learner)) return false;
+  return learner.local!.leftOut === undefined || partners.some((other) => other.leftOut === null || isAhead(other));
 }
 
-/** Names the sites that are left out, absent or have ended. */
+/** Names the sites that are left out, silent or have ended. */
 function describeStop(learner: Learner): string {
-  const { others, leftOut } = siteOf(learner);
-  const missing = others.filter(
-    (other) => other.leftOut !== null || other.hasEnded || isSilent(learner.options, other),
-  );
-  return describeLackOfSites([...(leftOut === null ? [] : [{ site: learner.self, leftOut }]), ...missing]);
+  const gone = coordination.namesOf(othersOf(learner).filter((other) => other.hasEnded || other.presence !== 'heard'));
+  const missing = coordination
+    .listSites(learner)
+    .filter(({ site, leftOut }) => leftOut !== null || gone.includes(site));
+  return coordination.describeLackOfSites(missing);
 }
 
 /** Opens the next round, ends the training, or waits for a silent site without which it cannot go on. */
 function openRoundOrEnd(step: GossipStep): void {
   const { state } = step;
-  const { options, round } = state;
-  const { others, stopped } = siteOf(state);
-  if (round >= options.rounds || stopped !== null) return end(step);
-  if (listUnheard(state).length > 0) return;
+  const { options, round, coordinator } = state;
+  if (round >= options.rounds || coordinator!.stopped !== null) return end(step);
+  if (awaitsUnheard(state)) return;
 
   if (canGoOnWith(state, membersOf(state))) {
     step.set({ round: round + 1 });
     step.issue(roundOpened(round + 1));
     return train(step);
   }
-  const awaited = others.filter((other) => !isAbsent(options, other));
+  const awaited = othersOf(state).filter(({ presence }) => presence !== 'absent');
   if (canGoOnWith(state, awaited)) return;
-  changeSite(step, { stopped: describeStop(state) });
+  coordination.stopTraining(step, describeStop(state));
   end(step);
 }
 
@@ -328,78 +304,62 @@ function observeStop(step: GossipStep, reason: string): void {
   step.observe('gossip-stopped', { round, words: `${self} stopped after round ${round}: ${reason}` });
 }
 
-function lineageField(learner: Learner): { readonly lineage?: ModelLineage } {
-  const { options, self, weights, first } = learner;
-  if (!trainsAtSites(options)) return {};
-  const { contributions = null, leftOut, others } = siteOf(learner);
-  const reasons = [{ site: self, leftOut }, ...others].map((one) => [one.site, one.leftOut?.reason] as const);
-  return { lineage: addReasons({ hasMoved: weights!.blob !== first!.blob, sites: contributions }, reasons) };
-}
-
 /** Observes the site's last model with the figures of all sites, once those that are alive have ended too. */
 function deliverIfDue(step: GossipStep): void {
   const { state } = step;
-  const { options, round, weights } = state;
+  const { options, round, weights, first, coordinator } = state;
   const site = siteOf(state);
   const isIncomplete = membersOf(state).some(({ hasEnded }) => !hasEnded) || awaitsScores(state);
   const isAwaited = isIncomplete && site.idleBeats <= beatsAwaited(options);
-  if (site.isDelivered || isExcluded(site) || isAwaited) return;
+  if (site.isDelivered || isSelfExcluded(state) || isAwaited) return;
 
   // After a restart, the other sites may be gone with their figures.
-  const scored = site.evaluation?.round === round ? site.evaluation : poolScores(state);
-  const evaluation = scored && { ...(site.earlier && { earlier: site.earlier }), ...scored };
-  changeSite(step, { isDelivered: true, evaluation: evaluation ?? null });
+  const evaluation = site.evaluation?.round === round ? site.evaluation : poolScores(state);
+  const hasMoved = weights!.blob !== first!.blob;
+  const lineage = trainsAtSites(options) ? { hasMoved, sites: site.contributions ?? null } : undefined;
+  const model = coordination.completeFinalModel(state, { round, weights: weights!, evaluation, lineage });
+  changeSite(step, { isDelivered: true, evaluation: model.evaluation ?? null });
   if (round > 0) {
-    const details = {
-      ...(evaluation && { evaluation }),
-      ...(site.stopped !== null && { stopped: site.stopped }),
-      ...lineageField(state),
-    };
     step.issue(saveCommand(state));
     if (options.sites !== undefined) step.issue(roundPooled(round, weights!, evaluation));
-    const mayGoOn = site.others.some((other) => !isExcluded(other) && other.round < options.rounds);
-    step.issue(
-      ...observeFinalModel(state, { round, weights: weights!, ...neighboursSpendingOf(site), ...details }, mayGoOn),
-    );
+    const mayGoOn = othersOf(state).some((other) => !isExcluded(other.leftOut) && other.round < options.rounds);
+    step.issue(...observeFinalModel(state, model, mayGoOn));
   }
   if (site.scoring !== undefined) announceStatus(step);
-  if (site.stopped !== null) observeStop(step, site.stopped);
+  if (coordinator!.stopped !== null) observeStop(step, coordinator!.stopped);
 }
 
 /** A site that has ended stays for `awaitSites`, unless its model is saved and no other site can need it. */
 function exitIfUnneeded(step: GossipStep): void {
-  const { options } = step.state;
-  const site = siteOf(step.state);
-  const isNeeded = site.others.some((other) => (!other.hasEnded || other.wantsScore) && !isAbsent(options, other));
-  const isUnsaved = !hasSafelyEnded(step.state);
-  if (isUnsaved) step.issue(saveCommand(step.state));
-  if ((isNeeded || isUnsaved) && site.idleBeats <= beatsAwaited(options)) return;
-  if (!site.isDelivered && !isExcluded(site)) return;
+  const { state } = step;
+  const site = siteOf(state);
+  const isNeeded = othersOf(state).some(
+    (other) => (!other.hasEnded || other.wantsScore) && other.presence !== 'absent',
+  );
+  const isUnsaved = !hasSafelyEnded(state);
+  if (isUnsaved) step.issue(saveCommand(state));
+  if ((isNeeded || isUnsaved) && site.idleBeats <= beatsAwaited(state.options)) return;
+  if (!site.isDelivered && !isSelfExcluded(state)) return;
 
-  if ([site, ...site.others].every(isExcluded)) observeStop(step, describeStop(step.state));
+  if (isSelfExcluded(state) && areOthersExcluded(state)) observeStop(step, describeStop(state));
   step.set({ phase: 'done' });
 }
 
 /** A site that only scores stays for as long as others train. */
-function waitsToScore(learner: Learner): boolean {
-  const site = siteOf(learner);
-  if (site.scoring === undefined || !isExcluded(site) || !canScore(site)) return false;
-  return membersOf(learner).some(({ hasEnded }) => !hasEnded);
-}
+const waitsToScore = (learner: Learner): boolean =>
+  isSelfExcluded(learner) && canScore(learner) && membersOf(learner).some(({ hasEnded }) => !hasEnded);
 
 /** Once in every `wait`: sends the status, gives up silent neighbours, and repeats failed work. */
 export function beat(step: GossipStep): void {
   const { state } = step;
   const site = siteOf(state);
-  const others = site.others.map((other) => ({ ...other, silentBeats: other.silentBeats + 1 }));
   const isIdle = (state.phase === 'ended' || state.links.every(({ isLate }) => isLate)) && !waitsToScore(state);
-  changeSite(step, { others, idleBeats: isIdle ? site.idleBeats + 1 : 0, isTaskLost: false });
+  changeSite(step, { idleBeats: isIdle ? site.idleBeats + 1 : 0, isTaskLost: false });
+  coordination.countPeriod(step, silenceRuleOf(state.options));
   sendHeartbeats(step);
   announceStatus(step);
   relink(step);
-
-  const isStartOverdue = others.some(({ hasSpoken, silentBeats }) => !hasSpoken && silentBeats === silentBeatsMax);
-  if (isStartOverdue && state.round === 0) step.issue(sitesAbsent(state.options, listUnheard(state)));
+  if (state.round === 0) coordination.warnOfUnheard(step, silentBeatsMax);
 
   if (state.phase === 'ended') exitIfUnneeded(step);
   else if (state.phase === 'rest') train(step);

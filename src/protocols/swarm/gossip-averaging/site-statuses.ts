@@ -1,15 +1,14 @@
 /**
  * How gossiping sites keep track of each other. Each site sends its status to all others, and builds the graph of
- * neighbours from the sites that take part. A site reports only on itself, so no site can have another one left out.
+ * neighbours from the sites that take part.
  */
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import { siteRefused } from '../../learning/learner/delivery.ts';
-import { addSiteReport, type ModelReport } from '../../learning/learner/pooling.ts';
+import { findOther, namesOf, noteAlive, noteReport, noteStatus } from '../../learning/learner/coordinator.ts';
 import type { Learner, GossipStep } from './learner.ts';
 import { firstLink, type Link } from './links.ts';
 import type { SiteStatusSent } from './protocol.ts';
 import { answerOwner, askForScore } from './scoring.ts';
-import { changeSite, hasSafelyEnded, isExcluded, isSilent, membersOf, siteOf } from './site-state.ts';
+import { hasSafelyEnded, isSelfExcluded, membersOf, othersOf, siteOf } from './site-state.ts';
 import { neighboursOf } from './topology.ts';
 
 /** The round of the model that the site has last sent. */
@@ -17,7 +16,8 @@ export const publicRoundOf = ({ phase, round }: Learner): number =>
   ['train', 'rest', 'sum', 'compress'].includes(phase) ? round - 1 : round;
 
 function sendStatus(step: GossipStep, to: NodeId, wantsAnswer: boolean): void {
-  const { leftOut, figures } = siteOf(step.state);
+  const { figures } = siteOf(step.state);
+  const { leftOut = null } = step.state.local!;
   const hasEnded = hasSafelyEnded(step.state);
   const round = publicRoundOf(step.state);
   step.send(to, {
@@ -33,16 +33,16 @@ function sendStatus(step: GossipStep, to: NodeId, wantsAnswer: boolean): void {
 
 /** Sends the site's status to all others. */
 export function announceStatus(step: GossipStep): void {
-  for (const other of siteOf(step.state).others) {
-    sendStatus(step, other.site, !other.hasSpoken || isSilent(step.state.options, other));
+  for (const { site, hasSpoken, presence } of othersOf(step.state)) {
+    sendStatus(step, site, !hasSpoken || presence !== 'heard');
   }
 }
 
 /** Lays the graph over the sites that take part now. New neighbours exchange their whole models. */
 export function relink(step: GossipStep): void {
   const { options, self, links, round, phase } = step.state;
-  if (isExcluded(siteOf(step.state))) return step.set({ links: [] });
-  const members = inIdOrder([self, ...membersOf(step.state).map(({ site }) => site)]);
+  if (isSelfExcluded(step.state)) return step.set({ links: [] });
+  const members = inIdOrder([self, ...namesOf(membersOf(step.state))]);
   const neighbours = neighboursOf(options, self, members);
   if (neighbours.join() === links.map(({ node }) => node).join()) return;
 
@@ -55,31 +55,19 @@ export function relink(step: GossipStep): void {
   step.observe('gossip-neighbours-changed', { round, neighbours });
 }
 
-/** Keeps a site's figures for pooling. */
-export function keepFigures(step: GossipStep, site: NodeId, figures: ModelReport | undefined): void {
-  const { sites } = step.state.options;
-  if (sites === undefined || figures === undefined) return;
-  changeSite(step, { reports: addSiteReport(siteOf(step.state).reports, site, figures, sites) });
-}
-
 /** Takes the status of another site, and asks a neighbour for a model that was lost. */
 export function takeStatus(step: GossipStep, from: NodeId, status: SiteStatusSent): void {
-  const { others } = siteOf(step.state);
-  const index = others.findIndex(({ site }) => site === from);
-  if (index < 0) return step.reject('gossipNotNeighbour', from);
+  const other = findOther(step.state, from);
+  if (other === undefined) return step.reject('gossipNotNeighbour', from);
 
   if (status.isHeartbeat === true) {
-    changeSite(step, { others: others.with(index, { ...others[index]!, silentBeats: 0 }) });
+    noteAlive(step, other);
     return relink(step);
   }
 
   const { round, leftOut, hasEnded, copiesToScore } = status;
-  const asking = copiesToScore !== undefined && ({ wantsScore: true } as const);
-  if (leftOut !== null && others[index]!.leftOut === null) step.issue(siteRefused(from, leftOut.reason));
-  changeSite(step, {
-    others: others.with(index, { site: from, hasSpoken: true, silentBeats: 0, round, leftOut, hasEnded, ...asking }),
-  });
-  keepFigures(step, from, status.figures);
+  noteStatus(step, from, { round, leftOut, hasEnded, wantsScore: copiesToScore !== undefined });
+  noteReport(step, from, status.figures);
   if (status.wantsAnswer) sendStatus(step, from, false);
   if (copiesToScore !== undefined) answerOwner(step, from, round, copiesToScore);
 
@@ -97,7 +85,7 @@ export function sendHeartbeats(step: GossipStep): void {
   const { options, round } = step.state;
   if (options.waitGraceUs === undefined) return;
   const unread = { round, leftOut: null, hasEnded: false, wantsAnswer: false };
-  for (const { site } of siteOf(step.state).others) {
+  for (const { site } of othersOf(step.state)) {
     step.send(site, { kind: 'SiteStatusSent', ...unread, isHeartbeat: true });
   }
 }
