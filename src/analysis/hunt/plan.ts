@@ -22,6 +22,7 @@ import { findAnyAttack } from '../../scenario/faults/attack-ladder.ts';
 import { faultKind } from '../../scenario/faults/fault-kinds.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario, readScenarioText, type Loaded, type LoadRequest } from '../../scenario/load.ts';
+import { digestOutsideInputs } from '../../scenario/outside-inputs.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { openScenario } from '../../scenario/resolve.ts';
@@ -279,6 +280,7 @@ export async function planScenario(
   const keyedRoot = keyed?.kind === 'opened' ? withProjectDefaults(keyed.root, registry) : root;
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
+  const outsideInputs = digestOutsideInputs(scenario, registry, file);
   const knownFailures = listKnownFailures(loaded);
   return {
     kind: 'planned',
@@ -288,7 +290,7 @@ export async function planScenario(
       text: wholeText,
       overrides,
       roleFiles,
-      digest: digestOf(toKeyed(root, registry), registry, roleFiles, digests),
+      digest: digestOf(toKeyed(root, registry), registry, roleFiles, { ...digests, ...outsideInputs }),
       data: digests,
       faultKinds: kindsOf(loaded),
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,

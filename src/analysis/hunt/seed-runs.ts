@@ -190,7 +190,7 @@ class SeedRuns {
   }
 
   #ended(scenario: number, entry: LedgerEntry): void {
-    // The key of a project covers neither its data nor its packages, so an earlier hunt may rightly differ.
+    // The key of a project covers neither data outside of its folder nor its packages, so an earlier hunt may rightly differ.
     const replaces = this.#plan.scenarios[scenario]!.isProject === true && entry.verdict !== 'lost';
     const standing = this.#options.ledger.record(entry, { replaces });
     if (entry.verdict === 'lost') this.#lost.set(keyText(entry), entry);

@@ -30,7 +30,7 @@ export interface HuntScenario {
   readonly overrides: readonly string[];
   readonly roleFiles: readonly HuntRoleFile[];
   /**
-   * Digest of the file's values with the overrides, its role files and its data: 64 hexadecimal digits. It is the
+   * Digest of the file's values with the overrides, its role files, packages and data: 64 hexadecimal digits. It is the
    * scenario part of a run's key, the same for all seeds, and covers the parameters.
    */
   readonly digest: string;

@@ -71,7 +71,9 @@ export async function serveWork(work: QueuedWork, seed: number, serving: Serving
   const { scenario } = planned;
   const otherData = Object.keys(work.data).find((name) => scenario.data[name] !== work.data[name]);
   if (otherData !== undefined) return refused(`needs ${otherData} as its sender has it, and the file here differs`);
-  if (scenario.digest !== work.scenario) return refused('has a different key here than on the sender');
+  if (scenario.digest !== work.scenario) {
+    return refused('has a different key here than on the sender: compare its packages and data');
+  }
   return { kind: 'served', plan: { code: work.code, scenarios: [scenario], seeds: [] } };
 }
 

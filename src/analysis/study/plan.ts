@@ -17,6 +17,7 @@ import { dataFileNames, readDataFiles, type DataFiles } from '../../scenario/dat
 import { codeId, runId, scenarioId } from '../../scenario/identity.ts';
 import { loadScenario, type Loaded, type LoadRequest } from '../../scenario/load.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
+import { digestOutsideInputs } from '../../scenario/outside-inputs.ts';
 import { problemText, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { isLiveWorld, type ResolvedScenario } from '../../scenario/resolved.ts';
@@ -116,6 +117,8 @@ class Planner {
   readonly #notes = new Map<string, Set<Cell>>();
   /** For each cell, its keys and those of them that have no effect. */
   readonly #keys = new Map<Cell, Pick<Extract<Loaded, { kind: 'loaded' }>, 'root' | 'idleKeys'>>();
+  /** By role files and program, so that their packages and folders are read once. */
+  readonly #outsideInputs = new Map<string, ValueMap>();
   readonly #data = new Map<string, { readonly data: DataFiles; readonly digests: ValueMap }>();
   readonly #runs: PlannedRun[] = [];
   readonly #trainingSeeds = new Map<Cell, readonly TrainingSeed[]>();
@@ -264,7 +267,10 @@ class Planner {
     const scenario = { ...loaded.scenario, ...(consentDate !== undefined && { consentDate }) };
     const dateOverrides = listDateOverrides(loaded.scenario, loaded.registry, data.files);
     for (const override of dateOverrides) this.#dateOverrides.add(override);
-    this.#runs.push({ ...this.#named(cell, seed, scenario, digests), changes: [...changes, ...switches] });
+    this.#runs.push({
+      ...this.#named(cell, seed, { scenario, registry: loaded.registry }, digests),
+      changes: [...changes, ...switches],
+    });
   }
 
   /** A problem that only some cells have names the first of them. */
@@ -295,9 +301,22 @@ class Planner {
     return read;
   }
 
-  #named(cell: Cell, seed: number, scenario: ResolvedScenario, digests: ValueMap): Omit<PlannedRun, 'changes'> {
+  #named(
+    cell: Cell,
+    seed: number,
+    { scenario, registry }: Pick<LoadedScenario, 'scenario' | 'registry'>,
+    digests: ValueMap,
+  ): Omit<PlannedRun, 'changes'> {
     const roleFiles = this.#roleFiles(scenario);
-    const key: RunKey = { code: codeId(), scenario: scenarioId(scenario, roleFiles, digests), seed };
+    const outsideInputs = this.#outsideInputs.getOrInsertComputed(
+      JSON.stringify([roleFiles, programKey(scenario, registry)]),
+      () => digestOutsideInputs(scenario, registry, this.#scenarioFile),
+    );
+    const key: RunKey = {
+      code: codeId(),
+      scenario: scenarioId(scenario, roleFiles, { ...digests, ...outsideInputs }),
+      seed,
+    };
     return { cell, seed, scenario, key, id: runId(scenario, roleFiles, digests) };
   }
 

@@ -18,6 +18,10 @@ const toolFolders: ReadonlySet<string> = new Set(['.git', 'node_modules', '__pyc
 /** The files by which a Python environment and the output of Orrery are known. */
 const toolMarks = ['pyvenv.cfg', 'conda-meta', 'scenario.resolved.yaml', 'ledger.sqlite'];
 
+/** Whether a folder belongs to a tool, or is a Python environment or output of Orrery. */
+export const isToolFolder = (path: string): boolean =>
+  toolFolders.has(basename(path)) || toolMarks.some((mark) => fs.existsSync(join(path, mark)));
+
 /** Data beyond these sizes are linked, because a trainer only reads them, and a copy would take long. */
 const dataBytesMax = 64 * 1024 * 1024;
 const dataFilesMax = 1_000;
@@ -69,8 +73,7 @@ export function importsPythonPackage(command: string, folder: string): boolean {
 function describeEntry(path: string, entry: fs.Dirent): Entry {
   if (entry.isSymbolicLink()) return { path, kind: 'link' };
   if (entry.isDirectory()) {
-    const isOfTool = toolFolders.has(entry.name) || toolMarks.some((mark) => fs.existsSync(join(path, mark)));
-    return { path, kind: isOfTool || isLargeData(path) ? 'linked' : 'folder' };
+    return { path, kind: isToolFolder(path) || isLargeData(path) ? 'linked' : 'folder' };
   }
   const stats = entry.isFile() ? fs.statSync(path, { throwIfNoEntry: false }) : undefined;
   if (stats === undefined || (dataFile.test(path) && stats.size > dataBytesMax)) return { path, kind: 'linked' };

@@ -52,7 +52,9 @@ describe('work', () => {
     const differs = /^needs the role file \S+ as its sender has it, and the file here differs$/u;
     expect(await whyNot({ ...sent, roleFiles: otherRole })).toMatch(differs);
     expect(await whyNot({ ...sent, roleFiles: [] })).toMatch(/^names the role file \S+ without its digest$/u);
-    expect(await whyNot({ ...sent, overrides: [] })).toBe('has a different key here than on the sender');
+    expect(await whyNot({ ...sent, overrides: [] })).toBe(
+      'has a different key here than on the sender: compare its packages and data',
+    );
     const otherData = await whyNot({ ...sent, data: { 'a-file.gz': '0'.repeat(64) } });
     expect(otherData).toBe('needs a-file.gz as its sender has it, and the file here differs');
     expect(await whyNot({ ...sent, text: 'nodes: [' })).toMatch(/^cannot be read: /u);
