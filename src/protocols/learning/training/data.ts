@@ -1,16 +1,19 @@
 /** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
+import * as Schema from 'effect/Schema';
 import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
+import { parseJson } from '../../../kernel/values/plain-values.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type DatasetSplit } from '../../../ml/data/dataset.ts';
 import { findDataset } from '../../../ml/data/datasets.ts';
 import { encodingOf, isSame, type Encoding } from '../../../ml/data/encoding.ts';
 import { ownName, type OwnOptions } from '../../../ml/data/own-options.ts';
 import type { Partition } from '../../../ml/data/partitions.ts';
 import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
+import { markRows, RowMarks, splitsMarkedRowsAnew } from '../../../ml/data/row-marks.ts';
 import { modelColumnsOf } from '../../../ml/data/table/earlier-model.ts';
 import { isHeldByTrainer } from '../../../ml/data/trainer-dataset.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
@@ -102,6 +105,7 @@ function provenanceOf(
   const startsOnSameRows = isOfSameTable || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
+    ...(found.rowMarks && { rowMarks: found.rowMarks }),
     ...(found.classNames && { classNames: found.classNames }),
     ...(misfit !== undefined && { misfit }),
     ...(askingConsent && { askingConsent }),
@@ -154,6 +158,7 @@ function notesOnEarlierModel(raw: RawDataOptions, input: Pick<PrepareInput, 'fil
 export interface LoadedParts extends DatasetSplit {
   /** Set only for a user's own data. */
   readonly encoding?: Encoding;
+  readonly rowMarks?: RowMarks;
   /** Set only for the data of a trainer, which have no encoding. */
   readonly classNames?: readonly string[];
   /** Sentences on what differs from the data of the earlier model. */
@@ -229,7 +234,8 @@ export function loadTrainAndTest(
     const parts = definition.load({ files, gunzip, seed: raw.seed });
     const samples = definition.samples?.({ files, gunzip });
     if (samples === undefined) return parts;
-    const earlier = encodingIn(readStartMetadata(raw, files) ?? {});
+    const metadata = readStartMetadata(raw, files) ?? {};
+    const earlier = encodingIn(metadata);
     const { askingConsent, consentsChangeOn } = samples.reading ?? {};
     refuseEarlierModel(raw, describeConsentFeature(earlier, askingConsent));
     refuseEarlierModel(raw, describePersonFeature(earlier, samples.identifying));
@@ -237,9 +243,15 @@ export function loadTrainAndTest(
     const fitted = fittedParts(parts, fitToEarlier(own, earlier ?? own, raw));
     const hasSameScaling = haveSameMeans(own, earlier);
     const isStartInDoubt = raw.resume === undefined && earlier?.features?.means !== undefined && !hasSameScaling;
-    const hasOtherSplit = isStartInDoubt && isStartOfOtherSplit(raw, { files, gunzip }, samples.identifying ?? []);
+    // A checkpoint records its split more exactly (resumed-split.ts).
+    const earlierMarks = raw.resume === undefined ? parseJson(metadata[provenanceMetadataKeys.rows]) : undefined;
+    const hasOtherSplit =
+      (Schema.is(RowMarks)(earlierMarks) && splitsMarkedRowsAnew(samples, raw.seed, earlierMarks)) ||
+      (isStartInDoubt && isStartOfOtherSplit(raw, { files, gunzip }, samples.identifying ?? []));
     return {
       ...fitted,
+      // A party of a vertical partition knows much of every row, and could guess the rest against a mark.
+      ...(raw.partition !== 'vertical' && { rowMarks: markRows(samples, raw.seed) }),
       identifying: samples.identifying,
       ...(askingConsent && { askingConsent }),
       consentsChangeOn,

@@ -7,6 +7,7 @@ import { fillForm } from '../../../kernel/text/stored-forms.ts';
 import { parseJson } from '../../../kernel/values/plain-values.ts';
 import { parseEncoding, type Encoding } from '../../../ml/data/encoding.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
+import type { RowMarks } from '../../../ml/data/row-marks.ts';
 import { modelFileMarks, modelFileOf } from '../../../ml/models/model-file.ts';
 import type { Model } from '../../../ml/models/models.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
@@ -21,6 +22,8 @@ export const provenanceMetadataKeys = {
   encoding: 'orrery.encoding',
   /** The seed that has split a user's data set, unless it is `defaultTrainingSeed`. */
   seed: 'orrery.seed',
+  /** The `RowMarks` of a user's data set. They have no noise and cannot be erased, so `privacy` and `consent` omit them. */
+  rows: 'orrery.rows',
   /**
    * Present if the model has learned from real persons' data, in this training or an earlier one: from a site's data,
    * or from *enrolled* rows, which `orrery privacy enrol` stores at a deployed worker.
@@ -52,6 +55,7 @@ export const deployedMetadataKeys = {
 /** What preparing a scenario's training section finds out about the model's origin. Actors do not get this field. */
 export type SectionProvenance = {
   readonly encoding?: string;
+  readonly rowMarks?: RowMarks;
   /** The names that a trainer has for the classes of its own data set. */
   readonly classNames?: readonly string[];
   /** Why the data could not be matched to the model that the training starts from. */
@@ -116,7 +120,10 @@ export function buildMetadata(section: TrainedSection): Metadata {
     seed = defaultTrainingSeed,
     modelProvenance = {},
   } = section;
-  const { encoding, startsPersonal = false } = modelProvenance;
+  const { encoding, rowMarks, hasOtherSplit, startsPersonal = false } = modelProvenance;
+  const marksRows = rowMarks !== undefined && (privacy ?? consent) === undefined;
+  // A stored section has its keys in another order, which must not change the file.
+  const rows = marksRows && { runs: rowMarks.runs, split: hasOtherSplit === true ? null : rowMarks.split };
   const isNamed = dataset !== undefined && dataset !== 'sites';
   const isBuiltIn = isNamed && ownName(dataset) === undefined && model.name !== 'bowl';
   return {
@@ -127,6 +134,7 @@ export function buildMetadata(section: TrainedSection): Metadata {
     ...(isNamed &&
       encoding !== undefined &&
       seed !== defaultTrainingSeed && { [provenanceMetadataKeys.seed]: String(seed) }),
+    ...(rows && { [provenanceMetadataKeys.rows]: JSON.stringify(rows) }),
     ...((startsPersonal || consent?.rows === 'enrolled' || dataset === 'sites') && {
       [provenanceMetadataKeys.personal]: 'true',
     }),

@@ -68,6 +68,11 @@ test.each<[string, object, object, boolean]>([
   ['a table of other rows', { dataset: 'csv:other.csv' }, {}, true],
   ['the default seed', {}, { seed: 5 }, false],
   ['a seed of its own', { seed: 5 }, {}, false],
+  ['the table before it grew', {}, { dataset: 'csv:grown.csv' }, false],
+  ['the table before its first rows were removed', { dataset: 'csv:grown.csv' }, { dataset: 'csv:later.csv' }, false],
+  ['the table before it grew, with test data', {}, { dataset: 'csv:grown.csv', testData: 'other.csv' }, true],
+  ['raw features and another seed', { features: 'raw' }, { features: 'raw', seed: 5 }, false],
+  ['raw features and the same split', { features: 'raw' }, { features: 'raw' }, true],
   [
     'a split by rows',
     { dataset: 'csv:visits.csv', person: 'off', ignore: ['patient_id'] },
@@ -78,10 +83,25 @@ test.each<[string, object, object, boolean]>([
   const project = new ResumedProject({ rounds: 1 });
   project.write('other.csv', makeTable(100, 500));
   project.write('visits.csv', visits);
+  project.write('grown.csv', makeTable(130));
+  project.write('later.csv', makeTable(100, 23));
   await project.run('first', before);
   await project.run('second', { ...now, start: 'first/model.safetensors' });
   expect('evaluation' in project.readJson('second/metrics.json')).toBe(isScored);
   expect(hasColumn(project, 'second', 'accuracy')).toBe(isScored);
+});
+
+test('a model that has no score passes that on, and a private model has no marks of its rows', async () => {
+  const project = new ResumedProject({ rounds: 1 });
+  await project.run('first', {});
+  project.write('table.csv', makeTable(130));
+  await project.run('second', { start: 'first/model.safetensors' });
+  await project.run('third', { start: 'second/model.safetensors' });
+  expect(project.readJson('third/metrics.json')).not.toHaveProperty('evaluation');
+
+  await project.run('private', { privacy: { mechanism: 'dp-sgd', epsilon: 50 } });
+  const hasMarks = (run: string): boolean => project.read(`${run}/model.safetensors`).includes('orrery.rows');
+  expect([hasMarks('first'), hasMarks('private')]).toEqual([true, false]);
 });
 
 test('a withheld ε meets no bound, and no withheld figure has a chart', async () => {
