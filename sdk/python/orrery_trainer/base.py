@@ -1,4 +1,6 @@
 """A base: frozen tensors that stay in the trainer's process. Only their digest leaves it."""
+import hashlib
+import re
 from functools import partial
 
 import numpy as np
@@ -8,6 +10,8 @@ from .drawn import DRAWN_MARKS, DrawnFinder, fits_float32
 
 # peft trains a copy of each of its `modules_to_save`, and keeps the frozen original under this name.
 UNUSED_COPY_OF_PEFT = ".original_module."
+# These settings of peft matter only before or during a training.
+SETTINGS_OF_TRAINING = re.compile("^init_|dropout|inference_mode")
 
 
 def describe_base(name, tensors, drawn_names):
@@ -36,7 +40,25 @@ def describe_module_base(name, model, state):
     # Even an empty list tells the loader that peft's copies were checked, and are not drawn.
     if exceptions or any(UNUSED_COPY_OF_PEFT in key for key in restorable):
         described["exceptions"] = exceptions
+    if settings := describe_adapter(model):
+        described["adapter"] = settings
     return described
+
+
+def describe_adapter(model):
+    """The numbers and flags of a module's one adapter of peft, as short texts by name. Empty for any other module."""
+    adapters = getattr(model, "peft_config", None)
+    if not isinstance(adapters, dict) or len(adapters) != 1:
+        return {}
+    (config,) = adapters.values()
+    settings = {}
+    for name, value in vars(config).items():
+        if name == "alpha_pattern":
+            pairs = repr(sorted((layer, float(alpha)) for layer, alpha in (value or {}).items()))
+            settings[name] = pairs if len(pairs) <= 64 else hashlib.sha256(pairs.encode()).hexdigest()
+        elif isinstance(value, (int, float)) and not SETTINGS_OF_TRAINING.search(name):
+            settings[name] = str(value).removesuffix(".0")
+    return settings
 
 
 def absent_parameters(model, absent_names):

@@ -4,7 +4,7 @@ import weakref
 
 import numpy as np
 
-from .base import UNUSED_COPY_OF_PEFT, absent_parameters
+from .base import UNUSED_COPY_OF_PEFT, absent_parameters, describe_adapter
 from .digests import digest_of
 
 SAMPLED_VALUES_MAX = 256
@@ -23,6 +23,7 @@ class BaseCheck:
         is_comparable = metadata.get("orrery.model") != "file"
         self._sha256 = None if other_base or not is_comparable else metadata.get("orrery.base.sha256")
         self._exceptions = json.loads(metadata.get("orrery.base.exceptions", "null"))
+        self._adapter = json.loads(metadata.get("orrery.base.adapter", "{}"))
         # For each module, a digest of some of its values, and whether its base fitted when it had them.
         self._checked_modules = weakref.WeakKeyDictionary()
 
@@ -37,6 +38,7 @@ class BaseCheck:
 
     def check_module(self, module, saved_names):
         """Raises `ValueError` unless the tensors of a PyTorch module that the file lacks are its base."""
+        self._check_adapter(module)
         if self._sha256 is None:
             return
         state = module.state_dict(keep_vars=True)
@@ -49,6 +51,15 @@ class BaseCheck:
             self._checked_modules[module] = sample, fits
         if not fits:
             self._refuse()
+
+    def _check_adapter(self, module):
+        """Another version of peft has other settings, so only those are compared that both have."""
+        for name, value in describe_adapter(module).items():
+            if (trained := self._adapter.get(name, value)) != value:
+                raise ValueError(
+                    f"{self._path} was trained with {name}={trained}, and this model has {name}={value}, so its "
+                    "predictions would be wrong. Make the model as the trainer did."
+                )
 
     def _matches_digest(self, module, absent):
         import torch

@@ -10,10 +10,13 @@
  * - `orrery.encoding`: for a user's own data, as JSON: `columns` with their categories, `outputs`, and the `means`
  *   and `deviations` of `features` and `targets`. The model sees (value − mean) / deviation, or 0 where the deviation
  *   is 0. For classes, `outputs` has their names in the order of the model's outputs.
+ * - `orrery.rows`: without `privacy` and `consent`: hashes of the split, and of some runs of 16 rows, by which `start`
+ *   recognises those data.
  * - `orrery.privacy`: for federated rounds: `none`, or the settings on which an artifact rests.
  * - `orrery.personal`: present if the model has learned from enrolled rows or the data of sites.
  * - `orrery.base`, `orrery.base.sha256`: the frozen tensors that the model needs, and the file lacks.
  * - `orrery.base.exceptions`: as JSON, the buffers that belong to the base, and the absent parameters that do not.
+ * - `orrery.base.adapter`: as JSON, the settings of peft that change the model's outputs, such as `lora_alpha`.
  * - `orrery.predictor`: present if a user's own function predicts with the file's tensors.
  * - `orrery.version`: the version of Orrery that wrote the file, which platform/model-version.ts adds.
  */
@@ -44,7 +47,10 @@ export function modelFileOf(model: Model, blob: Uint8Array, metadata: Metadata =
   const base = baseOf(model);
   const baseMetadata = base && { [baseMarks.name]: base.name, [baseMarks.sha256]: base.sha256 };
   const exceptions = base?.exceptions && { [baseMarks.exceptions]: JSON.stringify(base.exceptions) };
-  return writeSafetensors(tensors, { ...metadata, ...baseMetadata, ...exceptions, ...predictorMetadata });
+  const adapter = base?.adapter && {
+    [baseMarks.adapter]: JSON.stringify(base.adapter, Object.keys(base.adapter).sort()),
+  };
+  return writeSafetensors(tensors, { ...metadata, ...baseMetadata, ...exceptions, ...adapter, ...predictorMetadata });
 }
 
 function splitWeights(model: Model, blob: Uint8Array): SafetensorsFile {

@@ -81,7 +81,7 @@ class Training:
         metadata = {"orrery.encoding": json.dumps(encoding)}
         if base := reply.get("base"):
             metadata.update({"orrery.base": base["name"], "orrery.base.sha256": base["sha256"]})
-            metadata.update({"orrery.base.exceptions": json.dumps(base["exceptions"])} if "exceptions" in base else {})
+            metadata.update({f"orrery.base.{key}": json.dumps(base[key]) for key in ("exceptions", "adapter") if key in base})
         save_file(named, "model.safetensors", metadata)
         return reply
 
@@ -190,6 +190,16 @@ def test_frozen_lora_matrices_are_saved_and_the_base_is_recognised():
     model.get_input_embeddings().weight.data[1, 1] += 0.01
     with pytest.raises(ValueError, match="other_base=True"):
         load(model)
+
+
+@pytest.mark.parametrize("change", [{"lora_alpha": 32}, {"use_rslora": True}, {"alpha_pattern": {"query": 32}}])
+def test_a_setting_that_keeps_all_shapes_must_be_that_of_the_training(change):
+    Training(maker("encoder", lora(lora_alpha=8, lora_dropout=0.1)), "classes").train()
+    trained = TrainedModel("model.safetensors")
+    with pytest.raises(ValueError, match=f"was trained with {next(iter(change))}="):
+        trained.save_adapter(maker("encoder", lora(**change)), "adapter")
+    assert not os.path.exists("adapter")
+    trained.save_adapter(maker("encoder", lora(lora_alpha=8.0)), "adapter")
 
 
 def test_nothing_is_written_if_the_adapter_would_be_wrong():
