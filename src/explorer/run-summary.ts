@@ -88,7 +88,7 @@ export function summaryOf(run: string, opened: ShownRun, { of, origin, edits }: 
   return {
     ...entry,
     ...(story && { story: maskForRun(opened, { ...story, steps }) }),
-    about: scenario?.about ?? '',
+    about: maskForRun(opened, scenario?.about ?? ''),
     messages: standing.messages,
     nodes,
     kinds: events.tail.kinds,

@@ -133,6 +133,7 @@ export async function maskMaterial(material: RunMaterial, further: readonly stri
   return {
     ...material,
     verdict: { ...verdict, ...masker.maskValue({ findings, replay, ...(exits && { exits }) }) },
+    scenario: { ...material.scenario, about: masker.maskText(material.scenario.about) },
     story: material.story && masker.maskValue(material.story),
     maskedScenarioText: masker.maskText(scenarioText),
     tables: { ...tables, ...masker.maskValue({ logs: tables.logs, timeline: tables.timeline }) },

@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { limits } from '../kernel/limits.ts';
 import { editDistance } from '../kernel/text/misspelt.ts';
 import { decodeText } from '../kernel/text/text-encoding.ts';
+import { mayHoldCredentials } from '../platform/masking.ts';
 import { isSameName } from './name.ts';
 import { problemText } from './problems.ts';
 import { openScenario } from './resolve.ts';
@@ -92,7 +93,12 @@ async function scenarioIn(root: string, file: string): Promise<FoundScenario | u
     const node = nodeAt(opened.root, [key]);
     return node?.kind === 'scalar' && typeof node.value === 'string' ? node.value : undefined;
   };
-  return { file, name: textAt('name') ?? unread.name, about: textAt('about') ?? '', problem: null };
+  return { file, name: textAt('name') ?? unread.name, about: await maskAbout(textAt('about') ?? ''), problem: null };
+}
+
+/** Most lists do not load the masker. */
+async function maskAbout(about: string): Promise<string> {
+  return mayHoldCredentials(about) ? (await import('./programs/program-secrets.ts')).maskProse(about) : about;
 }
 
 /** Keys that other YAML files hardly have at their top. */

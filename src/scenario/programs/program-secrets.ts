@@ -10,7 +10,8 @@ import { parseSource, plainValue, type SourceNode } from '../text/source.ts';
 import { isProgramPath, programAt, roleWordsOf } from './program-roles.ts';
 
 /** Keys of a scenario that give no settings. In their sentences and scripts, `token:` and `pass:` mean something else. */
-const skippedKeys = new Set(['about', 'description', 'expect', 'faults']);
+const skippedKeys = new Set(['expect', 'faults']);
+const proseKeys = new Set(['about', 'description']);
 const usualWords = new Set(['password', 'postgres']);
 
 /** A part of a name such as `top5_accuracy` or `createdAt`. */
@@ -41,6 +42,21 @@ function listSecretsIn(text: string): string[] {
   });
 }
 
+/** In a sentence such as "the token: never lost", an ordinary word is no credential, unless it is part of a URL. */
+function listSecretsInProse(text: string): string[] {
+  const isOrdinaryWord = (found: string): boolean =>
+    /^[\p{L}-]+\p{P}?$/u.test(found) && !looksLikeToken(found.replace(/\p{P}$/u, ''));
+  return listSecretsIn(text).filter(
+    (found) => text.includes(`${found}@`) || (isDistinct(found) && !isOrdinaryWord(found)),
+  );
+}
+
+/** A scenario's `about` as it may be shown. */
+export function maskProse(text: string): string {
+  const secrets = listSecretsInProse(text);
+  return secrets.length === 0 ? text : makeMasker(secrets).maskText(text);
+}
+
 /** The credentials in plain data. `name` is the key of the value or, in a list of arguments, the flag before it. */
 export function listSecrets(value: unknown, name = ''): string[] {
   if (Array.isArray(value)) {
@@ -55,6 +71,7 @@ export function listSecrets(value: unknown, name = ''): string[] {
   }
 
   const text = String(value);
+  if (proseKeys.has(name)) return listSecretsInProse(text);
   if (!isSecretSetting(name, text)) return listSecretsIn(text);
   // A value may be printed line by line, or with its placeholders filled in. A cookie or a list has several secrets.
   const parts = text.split(/\{[\w.]+\}|(?:^|; )[\w.-]+=(?=[^=])|,/u).filter(isDistinct);
