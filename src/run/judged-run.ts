@@ -314,7 +314,7 @@ export class JudgedRun {
     return this.#outcome.namedModels;
   }
 
-  progress(): Pick<RunProgress, 'round' | 'rounds' | 'measures' | 'findings'> {
+  progress(): Pick<RunProgress, 'round' | 'rounds' | 'measures' | 'measuredRounds' | 'findings'> {
     return { ...this.#outcome.progress(), findings: () => [...this.#found(), ...this.#evaluation.broken()] };
   }
 

@@ -115,6 +115,7 @@ export class OutcomeWatch {
   readonly #definitions: Registry['measures'];
   readonly #quality: string;
   readonly #latestValues: Record<string, number> = {};
+  readonly #measuredRounds: Record<string, number> = {};
   readonly #roundsMax: number | null;
   readonly #progress: ProgressDefinition | undefined;
   /** The kinds that this class reads, so that it can quickly skip all other observations. */
@@ -206,14 +207,7 @@ export class OutcomeWatch {
     if (kind === this.#artifact?.kind) {
       this.#artifactCountByNode.set(node, (this.#artifactCountByNode.get(node) ?? 0) + 1);
     }
-    for (const measure of this.#measures.get(kind) ?? []) {
-      for (const [named, value] of namedValuesIn(measure, data)) this.#latestValues[named.name] = value;
-      const { name, field, summary } = measure;
-      const value = toNearestNumber(data[field]);
-      if (typeof value === 'number') {
-        this.#latestValues[name] = summary === 'largest' ? Math.max(this.#latestValues[name] ?? value, value) : value;
-      }
-    }
+    for (const measure of this.#measures.get(kind) ?? []) this.#noteMeasure(measure, data);
     if (kind === this.#progress?.opened) {
       const round = data[this.#progress.field];
       if (typeof round === 'number') this.#openedRound = Math.max(this.#openedRound ?? 0, round);
@@ -227,6 +221,21 @@ export class OutcomeWatch {
       this.#warnings.add(`warning: ${String(data['warning'])}.`);
     }
     if (outcome !== undefined) this.#noteModel(outcome, observation);
+  }
+
+  #noteMeasure(measure: Measure, data: Observation['data']): void {
+    const { name, field, summary, roundField } = measure;
+    const round = roundField === undefined ? undefined : data[roundField];
+    const noteLatest = (measured: string, latest: number): void => {
+      this.#latestValues[measured] = latest;
+      if (typeof round === 'number') this.#measuredRounds[measured] = round;
+    };
+
+    for (const [named, value] of namedValuesIn(measure, data)) noteLatest(named.name, value);
+    const value = toNearestNumber(data[field]);
+    if (typeof value !== 'number') return;
+    if (summary === 'largest') this.#latestValues[name] = Math.max(this.#latestValues[name] ?? value, value);
+    else noteLatest(name, value);
   }
 
   #noteModel(outcome: RunOutcome, { kind, data, node }: Observation): void {
@@ -279,11 +288,12 @@ export class OutcomeWatch {
     return this.#protocol?.outcome?.checkpoints?.watch(this.#section, (name) => blobs.named(name));
   }
 
-  progress(): Pick<RunProgress, 'round' | 'rounds' | 'measures'> {
+  progress(): Pick<RunProgress, 'round' | 'rounds' | 'measures' | 'measuredRounds'> {
     return {
       round: this.#openedRound,
       rounds: this.#roundsMax,
       measures: withoutFinal(this.#omitWithheld(this.#latestValues), this.#definitions),
+      measuredRounds: this.#measuredRounds,
     };
   }
 

@@ -31,6 +31,8 @@ export interface RunProgress {
   readonly rounds: number | null;
   /** The latest value of each measure. */
   readonly measures: Readonly<Record<string, number>>;
+  /** The round in which each of those values was measured, for the measures that have rounds. */
+  readonly measuredRounds?: Readonly<Record<string, number>>;
   /** Properties known to be violated; missing where the judge reads the journals later. */
   readonly findings?: () => readonly Finding[];
   /**

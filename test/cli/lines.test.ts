@@ -1,10 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { systems } from '../../src/actors/systems.ts';
 import { readingLines } from '../../src/cli/paced-lines.ts';
 import { pasteLine } from '../../src/cli/paste-line.ts';
+import { learningParts } from '../../src/cli/progress-words.ts';
 import { progressLine, ProgressWriter } from '../../src/cli/progress.ts';
+import type { Observation } from '../../src/kernel/properties.ts';
 import { posixShellWord } from '../../src/kernel/text/plain-words.ts';
+import { OutcomeWatch } from '../../src/run/outcome.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
 import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import type { Terminal } from '../../src/terminal/terminal.ts';
 import { skipWithout } from '../support/platform.ts';
@@ -26,6 +31,27 @@ describe('progress', () => {
     );
     expect(progressLine({ ...progress, round: null, rounds: null, events: 7, measures: {} })).toBe(
       'virtual 31.3 s · 7 events · 2.0 s',
+    );
+  });
+
+  it('names the round of each figure that is not of the open round', async () => {
+    const loaded = await loadScenario({
+      file: 'scenarios/tiny-uplinks.yaml',
+      overrides: ['training.rounds=9'],
+      systems,
+    });
+    if (loaded.kind === 'refused') throw new Error('the scenario is refused');
+    const watch = new OutcomeWatch(loaded.scenario, loaded.registry, { training: { test: null } });
+    const lineAfter = (kind: string, data: Observation['data']): string => {
+      watch.observe({ kind, data, node: 'aggregator-00', role: 'aggregator', honest: true } as Observation);
+      return learningParts(watch.progress()).join(' · ');
+    };
+
+    lineAfter('round-opened', { round: 1 });
+    expect(lineAfter('round-evaluated', { round: 1, accuracy: 0.5 })).toBe('round 1 of 9 · accuracy 0.500');
+    expect(lineAfter('round-opened', { round: 2 })).toBe('round 2 of 9 · round 1: accuracy 0.500');
+    expect(lineAfter('round-closed', { round: 2, attendance: 4 })).toBe(
+      'round 2 of 9 · attendance 4 · round 1: accuracy 0.500',
     );
   });
 
