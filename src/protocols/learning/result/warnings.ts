@@ -78,7 +78,9 @@ function warnOfSites(
   };
 
   if (isDealt === true) {
-    const names = sites.filter((one) => describe(one).length > 0).map(({ site }) => site);
+    // A selection leaves workers out by chance, so their counts show nothing.
+    const judged = selectsSites ? sites.filter(({ reason }) => reason !== undefined) : sites;
+    const names = judged.filter((one) => describe(one).length > 0).map(({ site }) => site);
     const what = 'counted in far fewer rounds than the others, or had a far smaller share';
     return names.length === 0 ? [] : [`${names.length} of ${sites.length} workers ${what}: ${fewOf(names)}.`];
   }

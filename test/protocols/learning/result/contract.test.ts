@@ -182,6 +182,21 @@ test.each([
   expect(listWarnings({ format: 1, round: 1, evaluation }, { key: 'swarm', selectsSites: false })).toEqual(warnings);
 });
 
+test.each([
+  [false, '3 of 4 workers'],
+  [true, '1 of 4 workers'],
+])('with a selection (%s), a dealt worker that counted little is named only for a reason', (selectsSites, named) => {
+  const workers = [
+    { site: 'often', rounds: 9, share: 0.9 },
+    { site: 'once', rounds: 1, share: 0.001 },
+    { site: 'never', rounds: 0, share: 0 },
+    { site: 'empty', rounds: 0, share: 0, reason: 'it was dealt no rows' },
+  ];
+  const result = { format: 1, round: 9, sites: workers } as const;
+  const warnings = listWarnings(result, { key: 'training', selectsSites, isDealt: true });
+  expect(warnings).toEqual([expect.stringMatching(`^${named} .*"empty"`)]);
+});
+
 test('a swarm whose sites all fail later says that it stopped early', async () => {
   const { result } = await train(swarm, marking('0123', 3));
   expect(result.warnings!.at(-1)).toMatch(/stopped early, after 2 rounds: .*its training failed/u);
