@@ -58,6 +58,8 @@ Any two options of a [way of training](../learning/ways-of-training.md) work tog
 
 ${optionsTable()}
 
+The other three sections also take \`consent\`, and \`privacy\` with \`dp-sgd\`. The test does not pair those there.
+
 ## Refused pairs
 
 ${table(['option', 'with', 'because', 'instead'], refusalRows)}
