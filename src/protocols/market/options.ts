@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import * as Getter from 'effect/SchemaGetter';
 import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { between } from '../../authoring/protocols/message-definitions.ts';
-import { described, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
+import { described, shownDefault, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import type { UnwrittenLedgerKeys } from '../chain/ledger/module.ts';
 import { deterrenceRefusal } from './economy/deterrence.ts';
 import { shirkingRefusal } from './economy/shirking.ts';
@@ -27,8 +27,8 @@ export const marketRoles = ['requester', 'provider', 'auditor'] as const;
 
 const laterDefaults: Readonly<Record<string, number>> = rules2Defaults;
 
-const withLaterDefault = (name: string, about: string): string =>
-  name in laterDefaults ? `${about} From rules 2 on its default is ${laterDefaults[name]}.` : about;
+const withFirstDefault = (name: string, about: string, usual: number): string =>
+  name in laterDefaults ? `${about} Under rules 1 its default is ${usual}.` : about;
 
 const FilledSchema = Schema.Struct({
   rules: described(
@@ -38,7 +38,9 @@ const FilledSchema = Schema.Struct({
   ...Object.fromEntries(
     Object.entries(marketParameterRules).map(([name, { usual, min, max, about }]) => [
       name,
-      described(withDefault(between(min, max), usual), withLaterDefault(name, about)),
+      described(withDefault(between(min, max), usual), withFirstDefault(name, about, usual)).annotateKey(
+        shownDefault(laterDefaults[name] ?? usual),
+      ),
     ]),
   ),
   ...Object.fromEntries(

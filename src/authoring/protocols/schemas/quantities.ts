@@ -103,6 +103,12 @@ export function withDefault<S extends Schema.Constraint>(schema: S, words: S['En
   return Schema.withDecodingDefaultKey<S>(Exit.succeed(words))(schema).annotateKey({ writtenDefault: words });
 }
 
+/**
+ * The annotation for a key whose section replaces the default of `withDefault`, which then holds only for stored files.
+ * The reference shows `words`, the value that a new scenario gets.
+ */
+export const shownDefault = (words: string | number) => ({ writtenDefault: words });
+
 /** The key of a map that a lone word, number or percentage stands for. */
 export interface ShortForm {
   readonly word?: string;

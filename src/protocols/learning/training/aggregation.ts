@@ -7,7 +7,7 @@
 import * as Schema from 'effect/Schema';
 import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { between, listOf } from '../../../authoring/protocols/message-definitions.ts';
-import { withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import { shownDefault, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
@@ -54,7 +54,13 @@ const RuleFile = Schema.String.annotate({ expected: fileForm, description: fileF
 const Step = Schema.Literals(preAggregationNames);
 
 /** `withRuleDefaults` replaces this 0 under a robust rule. A training that began with 0 keeps it. */
-export const Byzantine = withDefault(Schema.Union([aggregationFields.byzantine, Schema.Literal('auto')]), 0);
+export const Byzantine = withDefault(
+  Schema.Union([aggregationFields.byzantine, Schema.Literal('auto')]),
+  0,
+).annotateKey(shownDefault('auto'));
+
+/** `withRuleDefaults` replaces this 1 under centered clipping, which is the only rule that reads it. */
+export const ClippingRadius = withDefault(aggregationFields.clippingRadius, 1).annotateKey(shownDefault('auto'));
 
 /** The part of the section `training` that is about the rule. */
 export const aggregationOptionFields = {
@@ -62,12 +68,10 @@ export const aggregationOptionFields = {
     about('The rule by which updates become one. If you write only `byzantine`, it is trimmed-mean.'),
   ),
   byzantine: Byzantine.annotateKey(
-    about('f: how many of the updates may be Byzantine. A robust rule defaults to auto: as many as a merge can bear.'),
+    about('f: how many of the updates may be Byzantine. With auto, as many as the rule can bear, and none under mean.'),
   ),
-  clippingRadius: withDefault(aggregationFields.clippingRadius, 1).annotateKey(
-    about(
-      'Centered clipping: how far from the last aggregate an update counts in full. It defaults to auto, the median.',
-    ),
+  clippingRadius: ClippingRadius.annotateKey(
+    about('Centered clipping: how far from the last aggregate an update counts in full. With auto, it is the median.'),
   ),
   clippingIterations: withDefault(aggregationFields.clippingIterations, 3).annotateKey(
     about('Centered clipping: steps a round.'),

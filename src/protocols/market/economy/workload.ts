@@ -10,7 +10,7 @@ import {
   type SectionDefinition,
 } from '../../../authoring/protocols/define.ts';
 import { between, CountSchema, numberBetween } from '../../../authoring/protocols/message-definitions.ts';
-import { described, Share, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import { described, Share, shownDefault, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { idleIf, notWith, onlyBeside, valueAtPath } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -129,8 +129,8 @@ const WorkloadSchema = Schema.Struct({
   recheck: option(
     Share,
     '0%',
-    `The share of leases that a sponsor trains again before it approves them. Under rules 2 its default is ${100 * recheckOfRules2}%.`,
-  ),
+    'The share of leases that a sponsor trains again before it approves them. Under rules 1 its default is 0%.',
+  ).annotateKey(shownDefault(`${100 * recheckOfRules2}%`)),
   cost: option(upTo(priceMax), 60, 'What a unit of work costs a participant, in tokens.'),
   checkCost: option(Share, '70%', 'Under rules 1: what checking an opening costs, as a share of training its steps.'),
   worth: option(upTo(1_000), 1.5, 'What true work is worth to its sponsor, as a multiple of its pay.'),

@@ -19,7 +19,13 @@ import {
 } from '../../learning/learner/options.ts';
 import { chooseTableSteps, type SiteDefaultsInput } from '../../learning/learner/site-defaults.ts';
 import { guardsRows } from '../../learning/learner/site.ts';
-import { adviseOnByzantine, aggregationOptionFields, Byzantine, ruleOf } from '../../learning/training/aggregation.ts';
+import {
+  adviseOnByzantine,
+  aggregationOptionFields,
+  Byzantine,
+  ClippingRadius,
+  ruleOf,
+} from '../../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../../learning/training/idle-keys.ts';
 import { toEachPeer } from '../../learning/training/timeouts.ts';
 import { degreeOf, neighboursMax } from './topology.ts';
@@ -54,13 +60,13 @@ const Words = Schema.Struct({
   aggregate: described(withDefault(Schema.Literals(ruleNames), 'mean'), 'The rule by which a node combines models.'),
   byzantine: described(
     Byzantine,
-    'f: how many neighbours of one node may be Byzantine. A robust rule defaults to auto: as many as it can bear.',
+    'f: how many neighbours of one node may be Byzantine. With auto, as many as the rule can bear, and none under mean.',
   ),
   preAggregate: aggregationOptionFields.preAggregate,
   clippingNorm: aggregationOptionFields.clippingNorm,
   clippingRadius: described(
-    withDefault(aggregationFields.clippingRadius, 1),
-    'Centered clipping: the longest pull of a neighbour. It defaults to auto, the median.',
+    ClippingRadius,
+    'Centered clipping: the longest pull of a neighbour. With auto, it is the median.',
   ),
   clippingIterations: described(
     withDefault(aggregationFields.clippingIterations, 1),

@@ -7,6 +7,7 @@ import {
   DurationUs,
   Share,
   SizeBytes,
+  shownDefault,
   withDefault,
 } from '../../../authoring/protocols/schemas/quantities.ts';
 import {
@@ -158,8 +159,8 @@ export const tunnelOptions = {
   giveUpAfter: option(
     Period,
     '3s',
-    'How long a link may take to open, or stay silent, before the client closes it. The default is at least 30s.',
-  ),
+    'How long a link may take to open, or stay silent, before the client closes it. The default is longer on a network with over 600ms of latency.',
+  ).annotateKey(shownDefault('30s')),
   dialNextAfter: described(
     Schema.optionalKey(Period),
     'How long a link may take to open before the next route is dialled beside it; 3s by default.',
