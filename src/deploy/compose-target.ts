@@ -9,10 +9,12 @@ import {
   dataParagraph,
   deletionWords,
   filesOfContainers,
+  listUpgradeStages,
   machinesParagraph,
   membershipWords,
   nodesWith,
   processesOf,
+  upgradeWords,
 } from './network-plan.ts';
 import { portsParagraph } from './published-ports.ts';
 
@@ -37,6 +39,13 @@ function readme(plan: ComposePlan): string {
   // The shells of Windows share no way to set a variable or to write a loop.
   const compose = isWindows() ? `docker compose -f ${file}` : 'docker compose';
   const replaceNode = `${compose} up --detach --no-deps --wait`;
+  const stages = listUpgradeStages(plan);
+  const upgrade = [
+    `  upgrade() { for node in $(${compose} config --services | grep -E "^($1)-[0-9]+$"); do`,
+    `    ${replaceNode} $node || return`,
+    '  done; }',
+    `  ${stages.map((roles) => `upgrade '${roles.join('|')}'`).join(' && ')}`,
+  ];
   const lines = [
     `A live network of ${scenario} in containers of one machine: ${countWords(nodes)}.`,
     ...(ids.length > containersMax ? [tooMany] : []),
@@ -66,11 +75,12 @@ function readme(plan: ComposePlan): string {
     deletionWords(plan),
     `  ${compose} down --volumes`,
     '',
+    ...upgradeWords(plan),
     'Rolling upgrade: deploy again, build the image under the same name, and replace one node after the other, each when',
     'the one before is healthy. After a change of node.yaml, scenario.yaml or roster.json add --force-recreate:',
-    isWindows()
-      ? `  ${replaceNode} NODE`
-      : `  for node in $(${compose} config --services); do ${replaceNode} $node || break; done`,
+    ...(isWindows()
+      ? [`  ${replaceNode} NODE`, `Take the roles in this order: ${stages.flat().join(', ')}.`]
+      : upgrade),
     '',
     ...membershipWords(plan),
     `The containers run as the user who owns the keys, ${plan.user} (compose.yaml, x-node).`,

@@ -37,6 +37,7 @@ import {
   sharedFiles,
   sharesOf,
   type RegistrarAccess,
+  upgradeWords,
 } from './network-plan.ts';
 import { portableYaml } from './portable-yaml.ts';
 import { portsForSites, portsParagraph } from './published-ports.ts';
@@ -156,6 +157,7 @@ function readme(plan: KubernetesPlan): string {
     deletionWords(plan),
     `  kubectl delete pvc ${selector}`,
     '',
+    ...upgradeWords(plan),
     `Rolling upgrade: build and push a new image, run orrery deploy again with --image and its name (now ${image}),`,
     'and apply the folder again. Committees and bootstraps are replaced one node after the other, each when the one before is',
     'ready; of others a tenth at a time (Kubernetes 1.35 or later; before that, one after the other too):',

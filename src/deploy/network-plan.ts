@@ -6,7 +6,7 @@
  * the services from them, so that they always agree. It writes no file.
  */
 import type { RoleDuties } from '../authoring/actors/system.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import type { MachineNodes } from '../kernel/network/machines.ts';
 import { addressAt, addressOfPeer, type NodePlace } from '../live/node/node-address.ts';
 import type { WrittenNodeSettings } from '../live/service/configuration/node-words.ts';
@@ -137,6 +137,24 @@ export const nodesOf = (roles: readonly string[], nodes: NetworkPlan['nodes']): 
 export function nodesWithToken({ operated = [], nodes, signed }: Omit<NetworkPlan, 'publicKeys'>): NodeId[] {
   return [...nodesOf(operated, nodes), ...(signed === undefined ? [] : [signed.registrar])];
 }
+
+/**
+ * The roles whose processes an upgrade replaces, stage by stage. Those that a committee asks come before it, because a
+ * node of an earlier version rejects a request with fields that it does not know.
+ */
+export function listUpgradeStages(plan: NetworkPlan): string[][] {
+  const roles = [...new Set(processesOf(plan).map((id) => parseNodeId(id)!.role))];
+  const committees = roles.filter((role) => plan.duties.some(({ committee }) => committee === role));
+  const last = roles.filter((role) => plan.duties.some(({ entrance, front }) => role === entrance || role === front));
+  const first = roles.filter((role) => !committees.includes(role) && !last.includes(role));
+  return [first, committees, last.filter((role) => !committees.includes(role))].filter((stage) => stage.length > 0);
+}
+
+/** What every target says before its commands for an upgrade. */
+export const upgradeWords = ({ signed }: NetworkPlan): string[] => [
+  "Before you upgrade Orrery, take a backup, and read Orrery's CHANGELOG.md, which may ask for further steps.",
+  ...(signed === undefined ? [] : ['The invited sites upgrade before your own nodes do.']),
+];
 
 /** The configuration that all nodes share, except paths and ports. */
 export function commonWords(plan: NetworkPlan, placeOf: PlaceOf): WrittenNodeSettings {

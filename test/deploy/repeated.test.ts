@@ -7,6 +7,7 @@ import { toHex } from '../../src/kernel/encoding/bytes.ts';
 import { openNodeFolder } from '../../src/live/node/storage/open-node-folder.ts';
 import { newKey } from '../../src/live/service/network/key-files.ts';
 import { outputOf, programOrSkip } from '../support/outside-programs.ts';
+import { skipWithout } from '../support/platform.ts';
 import { filesUnder, Project } from './project.ts';
 
 const record = 'net/.orrery-deploy';
@@ -179,4 +180,22 @@ it("git is offered the user's files and the public ones, and no secret", async (
   const isPublic =
     /(?:\.gitignore|\.orrery-deploy|\.txt|\.service|(?:small|chain|node|scenario)\.yaml|(?:package|lock|genesis|roster)\.json)$/u;
   expect(offered.filter((name) => !isPublic.test(name))).toEqual([]);
+});
+
+it.each(['systemd', 'compose'])('the commands of --target %s upgrade workers before aggregators', async (target) => {
+  skipWithout('shell');
+  const project = new Project();
+  await project.deploy(target);
+  const [, paragraph] = /^Rolling upgrade(.*?)\n\n/msu.exec(project.read('net/README.txt'))!;
+  // These functions stand in for the programs, and print which node would be replaced.
+  const standIns = [
+    'curl() { :; }',
+    'systemctl() { echo "${3#*@}"; }',
+    'docker() { if [ $2 = config ]; then echo aggregator-00 bootstrap-00 client-00 worker-00 worker-01 | tr " " "\\n"; else echo $6; fi; }',
+  ];
+  const script = [...standIns, ...paragraph!.match(/^ {2}.*/gmu)!].join('\n');
+  const replaced = outputOf('bash', ['-c', script], {
+    cwd: project.path(target === 'systemd' ? 'net/127.0.0.1' : '.'),
+  });
+  expect(replaced.trim().split('\n')).toEqual(['worker-00', 'worker-01', 'aggregator-00', 'bootstrap-00', 'client-00']);
 });
