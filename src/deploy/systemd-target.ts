@@ -1,14 +1,14 @@
 /**
  * The target `systemd` of a deployment: a folder for each machine, with a folder for each of its nodes.
  *
- * Nodes are assigned to the machines in turn, so that a committee is spread over them. On one machine each
+ * New nodes are assigned to the machines in turn, so that a committee is spread over them. On one machine each
  * process has ports of its own: one for each of its nodes, and the next one for its control server. Nodes run as
  * services of a user, in the same folder on every machine; nothing needs root. The caller adds the keys.
  */
 import { hash } from 'node:crypto';
 import { basename } from 'node:path';
 import { exitCodes } from '../judge/verdict.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { posixShellWord } from '../kernel/text/plain-words.ts';
 import { addressAt, type NodePlace } from '../live/node/node-address.ts';
 import { nodeEnvironment } from '../live/service/configuration/node-environment.ts';
@@ -39,6 +39,8 @@ import {
 export interface SystemdPlan extends NetworkPlan {
   /** Names or addresses of the machines; 127.0.0.1 alone means this one. */
   readonly hosts: readonly string[];
+  /** The machines that an earlier deployment gave to nodes. A node keeps its machine, where its records are. */
+  readonly formerHosts?: ReadonlyMap<NodeId, string>;
   /** The lowest port of each machine. */
   readonly firstPort?: number;
   /** The folder of the project, and that of the deployment, as absolute paths; the same on every machine. */
@@ -50,20 +52,44 @@ export interface SystemdPlan extends NetworkPlan {
   readonly node: string;
 }
 
-type Placing = Pick<SystemdPlan, 'nodes' | 'machines' | 'hosts' | 'firstPort'>;
+type Placing = Pick<SystemdPlan, 'nodes' | 'machines' | 'hosts' | 'formerHosts' | 'firstPort'>;
+
+/** The machine of each process. A new one gets the machine with the fewest of its role, and then with the fewest of all. */
+function assignHosts(plan: Placing): ReadonlyMap<NodeId, string> {
+  const { hosts, formerHosts } = plan;
+  const assigned = new Map<NodeId, string>();
+  const counts = new Map<string, number>();
+  const countAt = (host: string, role = ''): number => counts.get(`${host} ${role}`) ?? 0;
+  const assign = (id: NodeId, host: string): void => {
+    assigned.set(id, host);
+    for (const role of ['', parseNodeId(id)!.role]) counts.set(`${host} ${role}`, countAt(host, role) + 1);
+  };
+
+  const processes = processesOf(plan);
+  for (const id of processes) {
+    const former = processOf(plan, id).flatMap((member) => formerHosts?.get(member) ?? []);
+    const kept = former.find((host) => hosts.includes(host));
+    if (kept !== undefined) assign(id, kept);
+  }
+  for (const id of processes.filter((one) => !assigned.has(one))) {
+    const { role } = parseNodeId(id)!;
+    assign(id, hosts.toSorted((a, b) => countAt(a, role) - countAt(b, role) || countAt(a) - countAt(b))[0]!);
+  }
+  return assigned;
+}
 
 /** The address of each node. */
 export function nodePlaces(plan: Placing): ReadonlyMap<NodeId, NodePlace> {
   const { hosts, firstPort = nodePort } = plan;
-  const freePorts = hosts.map(() => firstPort);
+  const assigned = assignHosts(plan);
+  const freePorts = new Map(hosts.map((host) => [host, firstPort]));
   const places = new Map<NodeId, NodePlace>();
-  for (const [position, first] of processesOf(plan).entries()) {
-    const turn = position % hosts.length;
+  for (const first of processesOf(plan)) {
+    const host = assigned.get(first)!;
+    const port = freePorts.get(host)!;
     const members = processOf(plan, first);
-    for (const [offset, id] of members.entries()) {
-      places.set(id, { host: hosts[turn]!, port: freePorts[turn]! + offset });
-    }
-    freePorts[turn]! += members.length + 1;
+    for (const [offset, id] of members.entries()) places.set(id, { host, port: port + offset });
+    freePorts.set(host, port + members.length + 1);
   }
   return places;
 }

@@ -199,3 +199,34 @@ it.each(['systemd', 'compose'])('the commands of --target %s upgrade workers bef
   });
   expect(replaced.trim().split('\n')).toEqual(['worker-00', 'worker-01', 'aggregator-00', 'bootstrap-00', 'client-00']);
 });
+
+describe('a deployment on several machines', () => {
+  const hosts = '--host a.test --host b.test --host c.test';
+  const foldersIn = (project: Project): string[] =>
+    filesUnder(project.path('net')).flatMap((name) => /^(.*).node\.yaml$/u.exec(name)?.[1]?.replace('\\', '/') ?? []);
+
+  it.each([
+    [`${hosts} --set nodes.aggregator=3`, ['b.test/aggregator-02', 'c.test/aggregator-01']],
+    [`${hosts} --host d.test --set nodes.worker=3`, ['d.test/worker-02']],
+    ['--host c.test --host b.test --host a.test', []],
+  ])('leaves each node on its machine, given %s', async (flags, added) => {
+    const project = new Project();
+    await project.deploy('systemd', hosts);
+    const before = foldersIn(project);
+    await project.deploy('systemd', flags);
+    expect(foldersIn(project)).toEqual([...before, ...added].sort());
+  });
+
+  it('moves a node only together with its folder', async () => {
+    const project = new Project();
+    await project.deploy('systemd');
+    await project.deploy('systemd', hosts);
+    const replaced = hosts.replace('c.test', 'd.test');
+    const command = `deploy small.yaml --target systemd --out net ${replaced}`;
+    await expectRefusal(project, command, 'client-00 was deployed on c.test, and would now be on d.test');
+
+    renameSync(project.path('net/c.test'), project.path('net/d.test'));
+    await project.run(command);
+    expect(project.read('net/d.test/client-00/node.yaml')).toContain('/dns4/d.test/');
+  });
+});

@@ -6,7 +6,7 @@ import { chownSync, existsSync } from 'node:fs';
 import { basename, dirname, join, posix, resolve } from 'node:path';
 import { controlPorts, peerPorts, type ComposePlan } from '../../../deploy/compose-network.ts';
 import { composeFiles } from '../../../deploy/compose-target.ts';
-import { textOf, type Content } from '../../../deploy/edited-files.ts';
+import { rosterEntries, textOf, type Content } from '../../../deploy/edited-files.ts';
 import { entryOf, imageDataFolder } from '../../../deploy/image.ts';
 import { clusterPorts } from '../../../deploy/kubernetes-access.ts';
 import { kubernetesNetworkFiles, tooLargeForCluster } from '../../../deploy/kubernetes-network-target.ts';
@@ -21,6 +21,7 @@ import {
 } from '../../../deploy/network-plan.ts';
 import { dataFolderOf, nodePlaces, systemdFiles } from '../../../deploy/systemd-target.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { isLoopback } from '../../../live/node/control/loopback.ts';
 import type { NodePlace } from '../../../live/node/node-address.ts';
 import { summaryFile } from '../../../live/service/data/data-summary.ts';
 import { needsOf } from '../../../live/service/data/node-needs.ts';
@@ -250,13 +251,52 @@ function refuseMovedNodes(plan: PlanWithoutKeys, places: ReturnType<typeof nodeP
   }
 }
 
+/** The machine in whose folder each process has its node.yaml. A trial or an earlier move may have left further ones. */
+function findFormerHosts(out: string, hosts: readonly string[]): ReadonlyMap<NodeId, string> {
+  const isInRoster = (id: NodeId, host: string): boolean => {
+    const entry = rosterEntries(contentOf(join(out, host, 'roster.json')) ?? '')?.find((one) => one.id === id);
+    return entry?.addresses?.some((address) => address.includes(`/${host}/`)) === true;
+  };
+  const chooseHost = (id: NodeId, found: readonly string[]): string => {
+    const afterTrial = found.filter((host) => hosts.includes(host) || !isLoopback(host));
+    const current = afterTrial.length > 1 ? afterTrial.filter((host) => isInRoster(id, host)) : afterTrial;
+    return current.find((host) => hosts.includes(host)) ?? current[0] ?? found[0]!;
+  };
+  const folders = globSync('*/*/node.yaml', { cwd: out }).map(dirname).sort();
+  const byNode = Map.groupBy(folders, (folder) => basename(folder));
+  return new Map(Array.from(byNode, ([id, own]) => [id, chooseHost(id, own.map(dirname))]));
+}
+
+/** A node would start empty on another machine. Only a trial on this machine may be left behind, and only as a whole. */
+function refuseOtherHosts(
+  formerHosts: ReadonlyMap<NodeId, string>,
+  places: ReturnType<typeof nodePlaces>,
+  out: string,
+): void {
+  const earlier = [...formerHosts].filter(([id]) => places.has(id));
+  const moved = earlier.filter(([id, host]) => places.get(id)!.host !== host);
+  const endsTrial = moved.length === earlier.length && moved.every(([, host]) => isLoopback(host));
+  if (moved.length === 0 || endsTrial) return;
+
+  const [id, host] = moved[0]!;
+  const target = places.get(id)!.host;
+  const harm = 'It would start there without its records, so it could vote twice or spend a privacy budget again';
+  const remedy = `stop it, move its folder to ${join(out, target, id)}, and bring its data from ${host} or from a backup`;
+  throw new CommandRefused(
+    `${id} was deployed on ${host}, and would now be on ${target}. ${harm}. Give --host as before, or name another --out for a new network. To move the node, ${remedy}`,
+  );
+}
+
 function systemdTarget(
   plan: PlanWithoutKeys,
   { host, out, port: firstPort = nodePort }: DeployFlags,
   { summary, shares, items }: DeploymentData,
 ): NetworkTarget {
   const hosts = checkedHosts(host);
-  const places = nodePlaces({ ...plan, hosts, firstPort });
+  const formerHosts = findFormerHosts(out, hosts);
+  const places = nodePlaces({ ...plan, hosts, formerHosts, firstPort });
+  // A signed roster refuses every change of an address.
+  if (plan.signed === undefined) refuseOtherHosts(formerHosts, places, out);
   refuseMovedNodes(plan, places, out);
   // A node's control server has the port after its own.
   const last = Math.max(...[...places.values()].map(({ port }) => port + 1));
@@ -289,7 +329,8 @@ function systemdTarget(
   const renamed =
     'The unit now has a name of its own. Disable the services of orrery-node@.service before you enable it.';
   return {
-    files: (publicKeys) => systemdFiles({ ...plan, ...paths, hosts, firstPort, publicKeys, shares: sharePaths }),
+    files: (publicKeys) =>
+      systemdFiles({ ...plan, ...paths, hosts, formerHosts, firstPort, publicKeys, shares: sharePaths }),
     otherFiles: new Map([...otherFiles, ...listShareFiles(placed)]),
     keyCopies: new Map(
       [...places].map(([id, place]) => [id, join(out, dataFolderOf(plan, id, place), 'identity.pem')]),
