@@ -153,3 +153,14 @@ describe('the last model', () => {
     expect(findings.map(({ property }) => property)).toContain('sites receive only the final model');
   });
 });
+
+it.each([
+  [1, 'update-counted', 3],
+  [3, 'evaluation-committed', 2],
+])('with %i aggregators, the loss of the leader at %s blames no site', async (count, moment, round) => {
+  const faults = [{ id: 'down', at: inRound(moment, round), kill: { aggregator: 'leader' }, restart: '2s' }];
+  const nodes = { bootstrap: 1, aggregator: count, worker: 4, client: 1 };
+  const story = await passed({}, { nodes, faults, committee: { checkpointEvery: 2 } });
+  expect(story.of('leader-elected')).toHaveLength(2);
+  expect(story.of('site-missed')).toEqual([]);
+});

@@ -50,7 +50,12 @@ import {
 import { fetchUpdates, releaseOldUpdates } from './fetching-updates.ts';
 import { ledgerLags, storeListResult, readCheckpointList, readCohort, writeCheckpointList } from './list-tasks.ts';
 import { beginLeading, endLeading, followMembers, recordMemberHeartbeat, prepareNextRound } from './serving-members.ts';
-import { observeCommittedEvaluation, warnOfMissedUpdates, announceSiteRequest } from './site-requests.ts';
+import {
+  observeCommittedEvaluation,
+  warnOfMissedReports,
+  warnOfMissedUpdates,
+  announceSiteRequest,
+} from './site-requests.ts';
 import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
 
 /** The sum of a round's updates stays in the log until the next checkpoint if it is smaller than this. */
@@ -115,8 +120,16 @@ function applyCommittedEntry(step: AggregatorStep, entry: CommitteeEntry): void 
   step.set({ ledger });
   observeClosedRound(step, entry, before);
   observeWorkerChanges(step, before);
-  if (ledger.evaluation !== before.evaluation) observeCommittedEvaluation(step);
-  if (entry.decree.kind === 'roundClosed' && ledger.round > before.round) finishRound(step);
+  // An entry of an earlier term was proposed before the present requests, so no site has been late for it.
+  const isOfThisTerm = entry.term === step.state.agreement.term;
+  if (ledger.evaluation !== before.evaluation) {
+    observeCommittedEvaluation(step);
+    if (isOfThisTerm) warnOfMissedReports(step);
+  }
+  if (entry.decree.kind === 'roundClosed' && ledger.round > before.round) {
+    if (isOfThisTerm) warnOfMissedUpdates(step);
+    finishRound(step);
+  }
   releaseTotal(step, entry);
 }
 
@@ -164,7 +177,6 @@ function observeWorkerChanges(step: AggregatorStep, before: CheckpointState): vo
 
 /** After a round is committed, releases old updates, takes a checkpoint if due, and prepares the next round. */
 function finishRound(step: AggregatorStep): void {
-  warnOfMissedUpdates(step);
   releaseOldUpdates(step);
   const { ledger, agreement, committee } = step.state;
   // The log holds the model of each round since the last checkpoint, so a large model needs a checkpoint every round.

@@ -163,13 +163,17 @@ export function warnOfMissedUpdates(step: AggregatorStep): void {
   warnOfMissedSites(step, 'a round', sites);
 }
 
-/** Observes that the evaluation of the newest model is committed, and warns of the sites that it did not wait for. */
-export function observeCommittedEvaluation(step: AggregatorStep): void {
+/** After an evaluation is committed, warns of the sites that it did not wait for. */
+export function warnOfMissedReports(step: AggregatorStep): void {
   const { ledger, survey } = step.state;
-  const { round, evaluation, model, carried } = ledger;
+  if (survey?.errand.round === ledger.round) warnOfMissedSites(step, 'an evaluation', awaitedSites(step.state, survey));
+}
+
+/** Observes that the evaluation of the newest model is committed. */
+export function observeCommittedEvaluation(step: AggregatorStep): void {
+  const { evaluation, model, carried } = step.state.ledger;
   const data = { ...shownEvaluation(evaluation!), weights: model!.blob, ...defined({ carried }) };
   step.observe('evaluation-committed', data);
-  if (survey?.errand.round === round) warnOfMissedSites(step, 'an evaluation', awaitedSites(step.state, survey));
 }
 
 export const siteRequestHandlers = { answerPoolRequest, sendModelToSite, receiveSiteReport, forgetModelDelivery };
