@@ -10,6 +10,7 @@ import { makeNodeId, parseNodeId, type NodeId } from '../../../../kernel/ids.ts'
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, selectSamples } from '../../../../ml/data/dataset.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
+import { personKeyOf } from '../../../../ml/data/persons/person-column.ts';
 import { makeSpellingFinder } from '../../../../ml/data/persons/spelling.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
@@ -20,6 +21,7 @@ import type { TrainingConfig } from '../../../../protocols/learning/training/opt
 import { budgetFaults, type Limit } from '../../../../protocols/personal-data/budget.ts';
 import {
   consentFaults,
+  faultOfConsent,
   signedConsentSchemaId,
   type AnyConsent,
   type Use,
@@ -105,6 +107,8 @@ export class Screening {
   /** Whether a person without a valid consent is left out. Otherwise the command is refused. */
   readonly skipsUnconsented: boolean;
   readonly leftOut: Set<string> = new Set();
+  /** The persons of whom the owner's own files say that they do not consent, each with the place that says so. */
+  readonly objectors: Map<string, string> = new Map();
   readonly #folder: () => string | undefined;
   readonly #say: (line: string) => void;
   #site: string | undefined;
@@ -134,6 +138,23 @@ export class Screening {
       if (faults[at] === 'signedBefore') this.leaveOut(subject, signedBeforeAdvice);
       if (faults[at] === 'revoked') this.leaveOut(subject, `this person ${revokedWords}`, 'Their rows stay unused.');
     }
+  }
+
+  /** Refuses if an objector is enrolled for this use, because leaving them out would keep their earlier rows in use. */
+  refuseEnrolledObjectors(use: Use): void {
+    const folder = this.objectors.size > 0 ? this.#folder() : undefined;
+    if (folder === undefined) return;
+    const places = new Map(Array.from(this.objectors, ([subject, place]) => [personKeyOf(subject), place]));
+    const inUse = peek(findWorkerFolder(folder, undefined, true), (vault) =>
+      enrolledPersons(vault).filter((person) => {
+        if (!places.has(personKeyOf(person.subject))) return false;
+        const fault = faultOfConsent(vault.get(personalHandles.consent(person)), person.subject, use);
+        return fault === undefined || fault === 'notYetValid';
+      }),
+    ).map(({ subject }) => subject);
+    if (inUse.length === 0) return;
+    const words = `${places.get(personKeyOf(inUse[0]!))} says that ${fewOf(inUse)} no longer consents, but the earlier enrolment is still in use`;
+    refuse(`${words}: run \`orrery privacy revoke\` for each such person, and repeat this command`);
   }
 
   /** Removes the persons who are left out so far. */
@@ -193,6 +214,7 @@ export function readConsents(
     const remedy = fault === 'otherUse' ? uses : 'get a new consent, or give --skip-unconsented';
     if (screening?.skipsUnconsented !== true) refuse(`${where} (${subject}): ${why}: ${remedy}`);
     screening.leaveOut(subject, `${where}: ${why}`);
+    if (fault === 'revoked') screening.objectors.set(subject, where);
   }
   screening?.skipOutdated([...consents.values()]);
   screening?.dropLeftOut(consents);
@@ -245,6 +267,7 @@ export function readRowsOf(
       const words = `${name} says that ${fewOf(contradicted)} did not consent or no longer does, although there is a manifest`;
       refuse(`${words}: correct one of the two, or give --skip-unconsented`);
     }
+    for (const subject of unconsenting) if (subject !== '') screening?.objectors.set(subject, name);
     for (const subject of contradicted) screening?.leaveOut(subject, `${name} says that this person does not consent`);
 
     const strangers = [...excluded].filter((subject) => subject !== '' && !screening?.leftOut.has(subject));
@@ -413,6 +436,7 @@ export async function enrol(
   const screening = new Screening(() => folder, flags, terminal.words);
   const consents = readConsents(flags.consent, use, screening);
   const read = readRows(training, new Set(consents.keys()), flags, terminal.words, screening);
+  screening.refuseEnrolledObjectors(use);
   screening.dropLeftOut(consents);
   if (consents.size === 0) refuse(`${flags.consent} has no consent that holds here`);
   const enrolment = { node, use, limit, consents, rows: read, encoding: modelProvenance?.encoding };

@@ -195,3 +195,21 @@ test.each(['revoke', 'delete'])('after a %s, the old files enrol the other perso
   expect(stderr).toContain('"ada" is left out: this person has revoked');
   expect(await project.accounts(site)).toMatchObject({ ada: { consent: 'revoked', hasKey: verb === 'revoke' } });
 });
+
+test.each([
+  ['ada,007', 'ada'],
+  ['007', 'ada'],
+  ['007', 'ADA'],
+])('beside the manifests of %s, a no of the enrolled %s stops an enrolment', async (subjects, spelling) => {
+  const project = new PrivateProject();
+  project.write('given/all.json', await project.output(`privacy consent ada 007 ${times}`));
+  await project.output(enrol());
+  project.write('given/all.json', await project.output(`privacy consent ${subjects.replace(',', ' ')} ${times}`));
+  const rows = [`${spelling},31,70,1.7,west,low,no`, '007,62,81,1.8,west,high,yes'];
+  project.write('later.csv', ['subject,age,pulse,height,site,label,consent', ...rows].join('\n'));
+  const command = `${enrol().replace('rows.csv', 'later.csv')} --skip-unconsented`;
+  expect(await project.refusal(command)).toContain('later.csv says that "ada" no longer consents');
+
+  await project.output(`privacy revoke ada ${site}`);
+  expect(await project.output(command)).toContain('1 person with 1 new row');
+});

@@ -135,6 +135,7 @@ export function readEnrolment(
   }
   if (consents.size > personsMax) throw new CommandRefused(ownerAdvice.tooManyPersons);
   const table = readTable(flags, new Set(consents.keys()), say, screening);
+  screening.refuseEnrolledObjectors({ purpose, dataProduct, at: now() });
   screening.dropLeftOut(consents);
   const doubled = whyBudgetIsDoubled(consents.keys());
   if (doubled !== undefined) throw new CommandRefused(doubled);
