@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { TrainerProject } from './trainer-project.ts';
 
 /** It opens own.json once, by a relative path. Its one weight becomes that file's `weight`. */
-const readingTrainer = `
+export const readingTrainer = `
 import { existsSync, readFileSync, readSync, writeFileSync } from 'node:fs';
 const own = existsSync('own.json') ? JSON.parse(readFileSync('own.json', 'utf8')) : {};
 const say = (head) => writeFileSync(1, JSON.stringify({ ...head, ...(head.orrery ? {} : { base: own.base }) }) + '\\n');

@@ -109,15 +109,13 @@ export class ErasingSite implements Pick<PlayExtension, 'loaded' | 'isStale' | '
    * updates that differ by one added person would reveal that person.
    */
   async compareWithFiles(changedFile: string | undefined): Promise<void> {
-    const { log, supervisor } = this.#play;
     const earlier = this.loaded;
     const change = changedFile && `${printable(changedFile)} has changed or is gone since this site read it.`;
-    if (earlier.siteReading!.source.location.isReadByTrainer) {
-      if (change) log.say('warn', `${change} Its trainer may still hold the earlier rows. ${adviceOnRestart}`);
-      return;
-    }
+    const { isReadByTrainer } = earlier.siteReading!.source.location;
+    if (isReadByTrainer && change === undefined) return;
 
-    const fresh = await earlier.siteReading!.repeat().catch(() => undefined);
+    // Orrery cannot compare the rows that a trainer reads, so any change of its files counts.
+    const fresh = isReadByTrainer ? undefined : await earlier.siteReading!.repeat().catch(() => undefined);
     if (this.loaded !== earlier) return;
     if (fresh !== undefined && hasSameRows(earlier, fresh)) {
       this.loaded = { ...earlier, siteReading: fresh.siteReading };
@@ -125,7 +123,7 @@ export class ErasingSite implements Pick<PlayExtension, 'loaded' | 'isStale' | '
     }
     const refusal = { refused: 'its files have changed during the training', notes: [`${change} ${adviceOnRestart}`] };
     this.#outdated = change ? { why: 'a file has changed', refusal } : { why: 'a consent has lapsed' };
-    supervisor.restart();
+    this.#play.supervisor.restart();
   }
 
   /** A node can have both enrolled persons and a site, so its actor gets the operation too. */

@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ErasingSite } from '../../../../src/apps/learning/node/erasing-site.ts';
 import { Project } from '../../../deploy/project.ts';
+import { readingSites, readingTrainer } from '../../../support/learning/site-project.ts';
 
 const table = (persons: number): string =>
   [
@@ -12,7 +13,7 @@ const table = (persons: number): string =>
     ),
   ].join('\n');
 
-async function runningSite() {
+async function runningSite(training: object = {}, settings = '') {
   onTestFinished(() => void vi.useRealTimers());
   vi.useFakeTimers({ now: new Date('2030-12-30T12:00:00Z'), toFake: ['Date'] });
   const project = new Project();
@@ -20,14 +21,15 @@ async function runningSite() {
   const scenario = {
     name: 'small',
     nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 },
-    training: { dataset: 'sites', label: 'outcome', model: 'softmax', sites },
+    training: { dataset: 'sites', label: 'outcome', model: 'softmax', sites, ...training },
     expect: [{ sometimes: 'round-closed' }],
   };
   project.write('small.yaml', JSON.stringify(scenario));
   project.write('site/rows.csv', table(100));
+  project.write('reading.mjs', readingTrainer);
   await project.deploy('systemd');
   const config = 'net/127.0.0.1/worker-00/node.yaml';
-  project.write(config, `${project.read(config)}site: ${JSON.stringify(project.path('site'))}\n`);
+  project.write(config, `${project.read(config)}site: ${JSON.stringify(project.path('site'))}\n${settings}`);
 
   const lines = [];
   const restart = vi.fn<() => void>();
@@ -57,6 +59,18 @@ test('the site goes on after a new export of the same rows, and leaves its train
 
   project.write('site/rows.csv', table(101));
   await site.compareWithFiles('rows.csv');
+  await site.reload();
+  expect(lines).toContain('worker-00 is refused: its files have changed during the training.');
+});
+
+test('a site whose trainer reads the data leaves its training after a change of a file', async () => {
+  const training = { ...readingSites, model: undefined, label: undefined };
+  const { site, restart, lines } = await runningSite(training, `trainer: [${JSON.stringify(training.trainer)}]\n`);
+  await site.compareWithFiles(undefined);
+  expect(restart).not.toHaveBeenCalled();
+
+  await site.compareWithFiles('rows.csv');
+  expect(restart).toHaveBeenCalledOnce();
   await site.reload();
   expect(lines).toContain('worker-00 is refused: its files have changed during the training.');
 });
