@@ -121,6 +121,14 @@ entries:
     retention: Until the operator removes them.
     deletion: Remove an id from the list once no export of the site's data has that person's rows.
   - kind: file
+    names: [held-out.json*]
+    roles: [worker, async-worker, swarm-peer, gossip-learner]
+    holds: Salted hashes of the ids, or else of the rows, that a site has held out throughout its present training
+    personal: derived
+    purpose: The site never scores a model on rows that it has trained that model on.
+    retention: Until the next training. The hash of an erased person goes with the site's next update.
+    deletion: Remove the file once the training has ended.
+  - kind: file
     names: [site-salt*]
     holds: Random bytes of a site that runs a user's own role
     personal: no

@@ -15,7 +15,7 @@ import { isPublished, knownDataFiles, type KnownDataFile } from './data/data-cat
 const resultNames = [...(trainingWork.results ?? []), ...Object.values(siteFileNames), 'earlier-models'];
 
 const nodeFiles: NodeFiles = {
-  ofNetwork: ['models', 'trained-models', ...resultNames],
+  ofNetwork: ['held-out.json', 'models', 'trained-models', ...resultNames],
   ofMember: ['trainings.json', 'trainings', 'approval-request.json', 'approval.json'],
   kept: [
     'releases.jsonl',
@@ -29,6 +29,7 @@ const nodeFiles: NodeFiles = {
   backedUp: [
     'trainings.json',
     'releases.jsonl',
+    'held-out.json',
     'last-policy.json',
     'erased-persons.json',
     'installed-code.json',

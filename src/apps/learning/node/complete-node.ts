@@ -18,6 +18,10 @@ const limitsOf = ({ epsilonMax, masks }: NodeConfiguration): NodeSpecification['
   ...(masks !== undefined && { masks }),
 });
 
+/** The number of a node's training in the registrar's list; undefined in a network without that list. */
+export const listedNumberOf = ({ specification }: LoadedNode): number | undefined =>
+  (specification.config['trainingRun'] as { readonly number?: number } | undefined)?.number;
+
 type Rereading = (refusal?: Refusal) => Promise<SiteNode>;
 
 /** A loaded node, with what its site has decided. */
@@ -45,7 +49,7 @@ export async function completeNode(
   configuration: NodeConfiguration,
   scenario: LoadedScenario,
 ): Promise<NodeLoaded> {
-  const site = await withSite(scenario, configuration, node.network, node.program);
+  const site = await withSite(scenario, configuration, node.network, node.program, listedNumberOf(node));
   if ('message' in site) return { kind: 'refused', problems: [site] };
   let completed: NodeLoaded;
   try {
@@ -83,7 +87,7 @@ async function readSiteAgain(
   scenario: LoadedScenario,
   refusal: Refusal | undefined,
 ): Promise<SiteNode> {
-  const found = await withSite(scenario, configuration, node.network, node.program);
+  const found = await withSite(scenario, configuration, node.network, node.program, listedNumberOf(node));
   if ('message' in found) throw new NodeRefused(problemText(found));
   const read = (refusal && found.refusing?.(refusal)) ?? found;
   const repeat: Rereading = (reason) => readSiteAgain(node, configuration, scenario, reason);

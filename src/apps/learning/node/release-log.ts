@@ -57,8 +57,11 @@ type LastLine = { readonly training: number; readonly isReset: boolean };
 /** The start of a line. JSON escapes the line breaks within a value, so no role's message can imitate it. */
 const lineStart = /\n\{"time":"[^"]*","training":(\d+),("what":"reset")?/gu;
 
+/** The start of a line that a site writes once it has used its rows in a round. */
+const roundLineStart = /\n\{"time":"[^"]*","training":(\d+),"what":"(?!refusal")[^"]*","round":/gu;
+
 /** Reads ever longer ends of the file, because a line has no fixed length. */
-function readLastLine(path: string): LastLine | undefined {
+function readLastLine(path: string, start: RegExp): LastLine | undefined {
   const descriptor = openSync(path, 'r');
   try {
     const { size } = fstatSync(descriptor);
@@ -66,7 +69,7 @@ function readLastLine(path: string): LastLine | undefined {
       const end = Buffer.alloc(Math.min(length, size));
       readSync(descriptor, end, 0, end.length, size - end.length);
       const isWhole = end.length === size;
-      const last = [...`${isWhole ? '\n' : ''}${end.toString()}`.matchAll(lineStart)].at(-1);
+      const last = [...`${isWhole ? '\n' : ''}${end.toString()}`.matchAll(start)].at(-1);
       if (last !== undefined) return { training: Number(last[1]), isReset: last[2] !== undefined };
       if (isWhole) return undefined;
     }
@@ -75,13 +78,17 @@ function readLastLine(path: string): LastLine | undefined {
   }
 }
 
-function findLastLine(folder: string): LastLine | undefined {
+function findLastLine(folder: string, start: RegExp = lineStart): LastLine | undefined {
   const path = join(folder, releaseLogName);
-  return isFilePresent(FolderRefused, path) ? orRefuse('read', path, () => readLastLine(path)) : undefined;
+  return isFilePresent(FolderRefused, path) ? orRefuse('read', path, () => readLastLine(path, start)) : undefined;
 }
 
 /** The number of the present training at a site of own roles, where no registrar numbers the trainings. */
 export const findLoggedTraining = (folder: string): number => findLastLine(folder)?.training ?? 1;
+
+/** The number of the last training in which the site has released something of a round. Throws `FolderRefused`. */
+export const findTrainingOfLastRound = (folder: string): number | undefined =>
+  findLastLine(folder, roundLineStart)?.training;
 
 /** Begins the next training in such a site's log, unless the present one has no line yet. Throws `NodeRefused`. */
 export function logReset(folder: string): void {

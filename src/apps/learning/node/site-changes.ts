@@ -59,6 +59,9 @@ export interface WatchedSite {
 /** The observations of a training on the site's rows. */
 const trainingKinds: ReadonlySet<string> = new Set(['update-sent', 'update-released', 'site-released']);
 
+export const showsTraining = (entry: JournalEntry): boolean =>
+  entry.entry === 'observed' && trainingKinds.has(entry.kind);
+
 /** Consents are judged by whole days in UTC. */
 const dayOf = (timeMs: number): number => Math.floor(timeMs / 86_400_000);
 
@@ -81,7 +84,7 @@ export class SiteChangeWatch {
   readonly settled = (): void => {};
 
   readonly wrote = (entry: JournalEntry): void => {
-    if (entry.entry === 'observed' && trainingKinds.has(entry.kind)) this.#check();
+    if (showsTraining(entry)) this.#check();
   };
 
   #check(): void {

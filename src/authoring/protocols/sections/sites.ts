@@ -7,8 +7,15 @@ interface WithNotes {
   readonly notes: readonly string[];
 }
 
-/** `options` are added to the node's section. Other nodes may be told the reason in `refused`. */
-export type SiteRead = WithNotes & ({ readonly options: ValueMap } | { readonly refused: string });
+interface SiteAccepted {
+  /** They are added to the node's section. */
+  readonly options: ValueMap;
+  /** Identifies what the site holds out. Once it has trained, the node passes this to later readings as `heldOutSoFar`. */
+  readonly heldOutKeys?: readonly number[] | undefined;
+}
+
+/** Other nodes may be told the reason in `refused`. */
+export type SiteRead = WithNotes & (SiteAccepted | { readonly refused: string });
 
 /** What a site's owner has written and installed. */
 export interface SiteOwner {
@@ -31,6 +38,8 @@ interface SitePorts {
   readonly at?: string;
   /** Random bytes that only this node knows, and that it keeps. */
   readonly secret?: Uint8Array;
+  /** Set if the site has already trained in this training. `unrecorded` says that it has kept no `heldOutKeys`. */
+  readonly heldOutSoFar?: readonly number[] | 'unrecorded' | undefined;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   readonly write: (bytes: Uint8Array) => BlobRef;
 }

@@ -14,6 +14,7 @@ import { fewOf, type OwnSamples } from '../own-samples.ts';
 import type { FolderEntry } from '../packed-folder.ts';
 import type { Split } from '../splits.ts';
 import { dropRowsWithGaps, fillFeatures, rowsOfSmallGroups, type FillRules } from './column-filling.ts';
+import { keepHeldOut } from './kept-held-out.ts';
 import { scaledPart } from './scaled-part.ts';
 import { openSite, type OpenedSite, type SiteReading } from './site-opening.ts';
 import { allows } from './site-policy.ts';
@@ -29,6 +30,8 @@ export interface SiteParts {
   readonly scored?: Dataset;
   /** The person of each row of `test`. */
   readonly testedPersons?: Uint32Array;
+  /** Only at a live site without `privacy`: see `keepHeldOut`. */
+  readonly heldOutKeys?: readonly number[] | undefined;
   /** Whether a column identifies the persons. Otherwise each row counts as one. */
   readonly namesPersons: boolean;
   /** Whether `test` has enough persons for its metrics to leave the site. */
@@ -83,7 +86,8 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   if (everyone < policy.personsMin) refuseRows([`It has ${tooFew(everyone)}.`, ...opened.warnings]);
   refuseMisfits(site, reading, opened);
 
-  const chosen = chooseSplit(opened, reading, rules);
+  const kept = keepHeldOut(chooseSplit(opened, reading, rules), opened, reading);
+  const chosen = kept.split;
   const complete = {
     train: dropRowsWithGaps(chosen.train, columns, rules),
     test: dropRowsWithGaps(chosen.test, columns, rules),
@@ -103,7 +107,7 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   const tested = countPersons(test, persons);
 
   const smallGroupReport = reportSmallGroups(withRareValues, [...rareClassRows], samples, reading);
-  const warnings = [...opened.warnings, ...gaps.warnings, ...smallGroupReport];
+  const warnings = [...opened.warnings, ...kept.warnings, ...gaps.warnings, ...smallGroupReport];
   if (trained < policy.personsMin) refuseRows([`It can train on ${tooFew(trained)}.`, ...warnings]);
   const isTestReleasable = tested >= policy.personsMin;
   const wantsTest = policy.heldOut !== 0 && reading.wantsAllRows !== true;
@@ -124,6 +128,7 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   return {
     train: arrange(train, chosen.train),
     test: scale(test),
+    heldOutKeys: kept.heldOutKeys,
     testedPersons: Uint32Array.from(test, persons.of),
     ...(isScored && { scored: arrange(test, chosen.test) }),
     ...(persons.ids && countRowsMin(train, rules)),

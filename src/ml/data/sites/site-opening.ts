@@ -61,6 +61,11 @@ export interface SiteReading extends SplitRules, PersonRules {
   readonly wantsAllRows?: boolean;
   /** Whether the site is to release a noised score of the model. */
   readonly wantsScoredRows?: boolean;
+  /**
+   * Set if a live site has already trained in this training: the keys of what it has held out throughout, or
+   * `unrecorded` if it trained with Orrery 0.5.0 or an earlier version.
+   */
+  readonly heldOutSoFar?: readonly number[] | 'unrecorded' | undefined;
   readonly gunzip: Gunzip;
 }
 
@@ -73,6 +78,8 @@ export interface OpenedSite {
   readonly isLearnable: (row: number) => boolean;
   readonly fitTests: readonly FitTest[];
   readonly persons: Persons;
+  /** Whether its files have further rows, which lack a consent or an id, or are erased. */
+  readonly hasLeftOutRows?: boolean;
   readonly split: Split;
   /** A hash of each row, which no scenario changes. It reads the rows again. */
   readonly hashRows: () => readonly number[];
@@ -149,7 +156,8 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
 
   const allowed = allowedEntries(unpackFolder(site), policy);
   const { files, notes } = assignFileRoles(allowed.entries);
-  const assigned = assignPersons(readWantedColumns(files, wanted, reading), askedColumns(encoding), reading);
+  const whole = readWantedColumns(files, wanted, reading);
+  const assigned = assignPersons(whole, askedColumns(encoding), reading);
   const { table, persons } = assigned;
   if (reading.treatsRowsSingly !== true) {
     const rules = {
@@ -177,6 +185,7 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
       ...scaled.map((column) => testScale(column, persons, weigh)),
     ],
     persons,
+    hasLeftOutRows: table.rows < whole.rows,
     split,
     hashRows: table.hashRows,
     notes: [...assigned.notes, ...notes, ...allowed.notes, ...noteSiteColumn(reading)],

@@ -81,7 +81,8 @@ function siteOfNode(raw: RawOptions, node: string, way: TrainingWay): SiteDefini
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
     const notes = [`This site has ${describeParts(parts, raw, policy)}`, ...warnings];
-    return { options: { site: writeSiteData(raw, parts, write), ...unitOption(raw, parts) }, notes };
+    const options = { site: writeSiteData(raw, parts, write), ...unitOption(raw, parts) };
+    return { options, notes, heldOutKeys: 'packed' in parts ? undefined : parts.heldOutKeys };
   };
   return { ...common, data: { fileOf: (name) => packedName(raw, name, 'site')!, read } };
 }

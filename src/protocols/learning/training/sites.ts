@@ -213,7 +213,8 @@ export function readOneSite(
     at,
     siteName,
     secret,
-  }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased' | 'at' | 'siteName' | 'secret'>,
+    heldOutSoFar,
+  }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased' | 'at' | 'siteName' | 'secret' | 'heldOutSoFar'>,
   wanted: WantedStatistics | undefined,
 ): ReadSite | SiteRefused {
   const { privacy } = raw;
@@ -234,6 +235,7 @@ export function readOneSite(
     at,
     siteName,
     secret,
+    heldOutSoFar,
     gunzip,
     sha256: sha256Pure,
   };

@@ -19,7 +19,8 @@ import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
-import type { SiteLocation } from '../../node/erased-persons.ts';
+import { readLastSite, type SiteLocation } from '../../node/erased-persons.ts';
+import { forgetHeldOut } from '../../node/held-out-record.ts';
 import { logReset } from '../../node/release-log.ts';
 import { eraseAtSite, findPersonColumn } from '../../node/site-erasure.ts';
 import { now, readOneConsent } from './document-files.ts';
@@ -265,6 +266,7 @@ export async function reset(given: string, { terminal }: Surroundings): Promise<
     }
     await worker.removeRecords((key) => isOfTraining(id, key));
     worker.change(forgetRounds);
+    if (readLastSite(folder) !== undefined) forgetHeldOut(folder);
     if (worker.change(resetSiteAccount)) {
       terminal.words("warning: a site's account lacks what it spent after its backup: lower epsilonMax by that much.");
       terminal.words(
