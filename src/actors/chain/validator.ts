@@ -1,8 +1,11 @@
 /**
  * The role `validator`: it votes by the rules of Simplex, executes and stores the final blocks, and serves other nodes.
  *
- * The chart is `opening → restoring → running`. Many views are open at once, so their stages are data
- * (validator/context). A handler only notes what has arrived; `advance` then does all that has become possible.
+ * The chart is `opening → restoring → running`. If the vault refuses to open the chain, the validator waits 1 s in
+ * `withoutVault` and tries again. If its folder belongs to another chain or format, it stays in `restoring` for good.
+ *
+ * Many views are open at once, so their stages are data (validator/context). A handler only notes what has arrived;
+ * `advance` then does all that has become possible.
  */
 import type { AnyStateMachine } from 'xstate';
 import {
@@ -57,7 +60,7 @@ import {
   servingContinuations,
   takeTransaction,
 } from './validator/serving.ts';
-import { ValidatorStep, timerEvent } from './validator/step.ts';
+import { ValidatorStep, timerEvent, type Continuation } from './validator/step.ts';
 import {
   advanceSync,
   mayCommit,
@@ -112,9 +115,10 @@ const fromValidators: Takers = {
 };
 
 /**
- * Only these enable anything by themselves. All other messages take effect with an answer of the vault, or not at all.
+ * The messages after which `advance` runs, because their handlers may have made further work possible. Any other
+ * message either enables nothing, or first goes to the vault, and `advance` runs after the vault's answer.
  */
-const advancing = new Set(['BlockFound', 'ChainStatus', 'CheckpointGiven']);
+const advancingKinds = new Set(['BlockFound', 'ChainStatus', 'CheckpointGiven']);
 
 const continuations = new Map(
   [
@@ -142,13 +146,13 @@ function advance(step: ValidatorStep): void {
 
 function handleTick(step: ValidatorStep): void {
   const { context } = step;
-  const keeping = <Item>(table: ByNode<Item>, until: (item: Item) => number): ByNode<Item> =>
+  const dropExpired = <Item>(table: ByNode<Item>, until: (item: Item) => number): ByNode<Item> =>
     Object.fromEntries(Object.entries(table).filter(([, item]) => until(item) > context.tick));
   context.tick += 1;
   context.spent = {};
   context.isSigningPaused = false;
-  context.muted = keeping(context.muted, (tick) => tick);
-  context.followers = keeping(context.followers, ({ untilTick }) => untilTick);
+  context.muted = dropExpired(context.muted, (tick) => tick);
+  context.followers = dropExpired(context.followers, ({ untilTick }) => untilTick);
   beginSaves(step, 'failed');
   syncTicked(step);
   step.arm('tick', context.profile.options.statusEvery);
@@ -156,8 +160,9 @@ function handleTick(step: ValidatorStep): void {
 
 function vaultAnswered(step: ValidatorStep, event: Happened<'vaultDone' | 'vaultRefused'>): void {
   if (event.ticket === null) return;
-  const [name, about] = event.ticket as [string, never];
-  const { done, refused } = continuations.get(name)!;
+  // `step.ask` made the ticket from a continuation's name and its own argument, so the two fit each other.
+  const [name, about] = event.ticket as [string, Value];
+  const { done, refused } = continuations.get(name) as Continuation<Value>;
   if (event.type === 'vaultDone') done(step, about, event.results);
   else refused?.(step, about, event.reason);
 }
@@ -168,7 +173,11 @@ const { action } = stepActions(
   (context: Context, { dice }: AnyEvent) => new ValidatorStep(context as ValidatorContext, dice),
 );
 
-function handling<Event>(handle: (step: ValidatorStep, event: Event) => void, advances: boolean = true): Transition {
+/** A transition that runs a handler and then, unless `advances` is false, `advance`. */
+function transitionOf<Event>(
+  handle: (step: ValidatorStep, event: Event) => void,
+  { advances = true } = {},
+): Transition {
   const actions = action((step, event) => {
     handle(step, event as Event);
     if (advances) advance(step);
@@ -180,29 +189,32 @@ const messageTransitions = Object.entries({ ...fromAnyNode, ...fromValidators })
   const isOpen = kind in fromAnyNode;
   return [
     kind,
-    handling((step, { from, message }: { from: NodeId; message: never }) => {
-      if (step.context.muted[from] !== undefined) step.reject('muted', from);
-      else if (isOpen || from.startsWith('validator-')) take(step, from, message);
-      else step.reject('notAValidator', from);
-    }, advancing.has(kind)),
+    transitionOf(
+      (step, { from, message }: { from: NodeId; message: never }) => {
+        if (step.context.muted[from] !== undefined) step.reject('muted', from);
+        else if (isOpen || from.startsWith('validator-')) take(step, from, message);
+        else step.reject('notAValidator', from);
+      },
+      { advances: advancingKinds.has(kind) },
+    ),
   ] as const;
 });
 
-const onVault = { vaultDone: handling(vaultAnswered), vaultRefused: handling(vaultAnswered) };
+const onVault = { vaultDone: transitionOf(vaultAnswered), vaultRefused: transitionOf(vaultAnswered) };
 
 const running = {
   ...Object.fromEntries(messageTransitions),
   ...onVault,
-  saved: handling((step, { ticket }: Happened<'saved'>) => saveEnded(step, ticket, 'saved')),
-  saveFailed: handling((step, { ticket }: Happened<'saveFailed'>) => saveEnded(step, ticket, 'failed')),
-  operation: handling((step, { id, name, input }: Happened<'operation'>) => operate(step, id, name, input)),
-  [timerEvent('proposal')]: handling(proposalTimedOut),
-  [timerEvent('view')]: handling(viewTimedOut),
-  [timerEvent('emptyBlock')]: handling((step) => void (step.context.hasWaited = true)),
-  [timerEvent('save')]: handling((step) => beginSaves(step, 'waiting'), false),
-  [timerEvent('announce')]: handling(announce, false),
-  [timerEvent('ask')]: handling((step) => void (step.context.asked = [])),
-  [timerEvent('tick')]: handling(handleTick),
+  saved: transitionOf((step, { ticket }: Happened<'saved'>) => saveEnded(step, ticket, 'saved')),
+  saveFailed: transitionOf((step, { ticket }: Happened<'saveFailed'>) => saveEnded(step, ticket, 'failed')),
+  operation: transitionOf((step, { id, name, input }: Happened<'operation'>) => operate(step, id, name, input)),
+  [timerEvent('proposal')]: transitionOf(proposalTimedOut),
+  [timerEvent('view')]: transitionOf(viewTimedOut),
+  [timerEvent('emptyBlock')]: transitionOf((step) => void (step.context.hasWaited = true)),
+  [timerEvent('save')]: transitionOf((step) => beginSaves(step, 'waiting'), { advances: false }),
+  [timerEvent('announce')]: transitionOf(announce, { advances: false }),
+  [timerEvent('ask')]: transitionOf((step) => void (step.context.asked = [])),
+  [timerEvent('tick')]: transitionOf(handleTick),
 };
 
 function openingContext({ self, config }: StartInput): Opening {
@@ -232,16 +244,21 @@ const beginRestoring = act<Context, AnyEvent>(({ context, event }) => {
     for (const { kind, data } of opened.events) step.observe(kind, { ...data, height: 0 });
   }
   if (foreign === undefined) restore(step);
-  else halt(step, foreign);
+  else {
+    step.context.refusedRecords = foreign;
+    halt(step, foreign);
+  }
   advance(step);
   return { wholeContext: step.context, commands: step.commands as IssuedCommand[] };
 });
 
-const declining = (reason: string): Transition => ({
-  actions: act<Context, AnyEvent>(({ event }) => ({
-    commands: [decline((event as AnyEvent & { id: string }).id, reason)],
-  })),
-});
+/** Declines an operation that arrives before the validator runs. */
+const declineOperation: Transition = {
+  actions: act<Context, AnyEvent>(({ context, event }) => {
+    const reason = (context as ValidatorContext).refusedRecords ?? 'starting';
+    return { commands: [decline((event as AnyEvent & { id: string }).id, reason)] };
+  }),
+};
 
 const noteRefusal = act<Context, AnyEvent>(({ event }) => ({
   commands: [reject((event as AnyEvent & ValueMap)['reason'] as string)],
@@ -260,9 +277,9 @@ function validatorChart(): AnyStateMachine {
           vaultRefused: { target: 'withoutVault', actions: noteRefusal },
         },
       },
-      withoutVault: { after: { 1000: { target: 'opening', actions: open } }, on: { operation: declining('starting') } },
+      withoutVault: { after: { 1000: { target: 'opening', actions: open } }, on: { operation: declineOperation } },
       restoring: {
-        on: { ...onVault, operation: declining('recordsOfAnotherChain') },
+        on: { ...onVault, operation: declineOperation },
         always: { guard: ({ context }) => isRestored(context as ValidatorContext), target: 'running' },
       },
       running: { on: running },

@@ -290,3 +290,14 @@ test('the owner submits a transfer, and reads its block and a proof of the balan
     'unknownOperation',
   ]);
 });
+
+test.each([
+  ['recordsOfAnotherChain', { chain: 'f'.repeat(64) }],
+  ['recordsOfAnotherVersion', { version: 2 }],
+])('a validator that halts with %s declines operations for the same reason', (reason, change) => {
+  const cluster = new Cluster(4, {}, 0);
+  const record = cluster.start(0).stored['chain'] as object;
+  cluster.start(0, { stored: { chain: { ...record, ...change } } });
+  expect(cluster.of('chain-halted')).toEqual([{ height: 1, reason }]);
+  expect(cluster.operate(0, 'chain.status')).toEqual({ declined: reason });
+});

@@ -32,7 +32,7 @@ export class Cluster {
   }
 
   /** With an empty vault, and with the records of another harness or none. */
-  start(index: number, before?: ActorHarness): ActorHarness {
+  start(index: number, before?: Pick<ActorHarness, 'stored'>): ActorHarness {
     const records = before === undefined ? {} : { chain: before.stored['chain']! };
     this.nodes[index] = actorHarness(validator, { ...this.#options, self: node(index), records });
     return this.act(index, () => {});

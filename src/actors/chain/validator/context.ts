@@ -117,6 +117,8 @@ export type ValidatorContext = {
   tip: Ledger;
   head: Head | null;
   isHalted: boolean;
+  /** Set if the node's folder belongs to another chain or format, so that the validator never restores it. */
+  refusedRecords?: string;
 
   // Consensus in the epoch `tip.set.epoch`.
   voter: Voter;
