@@ -37,7 +37,7 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
   constructor(model: Model<State, Action>, options: ExplorationOptions) {
     this.#model = model;
     this.#options = options;
-    this.#fingerprints = new Fingerprints(model, options.symmetry);
+    this.#fingerprints = new Fingerprints(model, { withSymmetry: options.symmetry });
     this.#discoveries = new Discoveries(model);
     this.#waiting = frontierOf(model, options.heldStatesMax, (number) => this.stateOf(number));
     this.#stubborn = options.reduction ? new StubbornSets(model) : null;

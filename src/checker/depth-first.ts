@@ -37,7 +37,7 @@ export class DepthFirst<State, Action> implements Exploration<State> {
     assert(options.depthMax === Number.POSITIVE_INFINITY, 'a depth-first exploration has no bound on its depth');
     this.#model = model;
     this.#options = options;
-    this.#fingerprints = new Fingerprints(model, options.symmetry);
+    this.#fingerprints = new Fingerprints(model, { withSymmetry: options.symmetry });
     this.#discoveries = new Discoveries(model);
     this.#stubborn = options.reduction ? new StubbornSets(model) : null;
     this.#stack = new DepthFirstStack(model, options.heldStatesMax);

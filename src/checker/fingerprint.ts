@@ -53,7 +53,7 @@ export class Fingerprints<State> {
   /** The words behind the latest fingerprint; valid until the next one. */
   words: WordWriter = this.#written;
 
-  constructor(model: Model<State, unknown>, withSymmetry: boolean) {
+  constructor(model: Model<State, unknown>, { withSymmetry = false } = {}) {
     this.#model = model;
     this.#canonical = withSymmetry ? new CanonicalWords(model) : null;
   }

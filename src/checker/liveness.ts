@@ -51,7 +51,7 @@ export class LivenessSearch<State, Action> {
     this.#options = options;
     this.#promises = model.properties.filter((property) => property.kind === 'eventually');
     assert(this.#promises.length <= promisesMax, `a model has at most ${promisesMax} expectations of kind eventually`);
-    this.#fingerprints = new Fingerprints(model, false);
+    this.#fingerprints = new Fingerprints(model);
     this.#stack = new DepthFirstStack(model, options.heldStatesMax);
     this.#firstStates = model.init();
   }

@@ -38,7 +38,7 @@ class ReductionSamples<State, Action> {
   constructor(model: Model<State, Action>) {
     this.#model = model;
     this.#reduction = present(model.reduction, 'the reduction of a model whose reduction is tried');
-    this.#fingerprints = new Fingerprints(model, false);
+    this.#fingerprints = new Fingerprints(model);
   }
 
   mistakeAt(state: State): string | null {

@@ -86,7 +86,7 @@ function saysTheSame<State>(
 
 /** Canonical fingerprints of some states as one text, the same for every order of the states. */
 function canonicalText<State>(model: Model<State, unknown>, states: readonly State[]): string {
-  const fingerprints = new Fingerprints(model, true);
+  const fingerprints = new Fingerprints(model, { withSymmetry: true });
   const texts = states.map((state) => {
     fingerprints.take(state);
     return `${fingerprints.high},${fingerprints.low}`;

@@ -14,7 +14,7 @@ const minutesMax = 43_200;
 const runSecondsMax = 86_400;
 
 /** A number above 0, up to a bound; `what` begins the sentence that says so. */
-function parseAbove0(what: string, max: number, whole: boolean): (text: string) => number {
+function parseAbove0(what: string, max: number, { whole }: { readonly whole: boolean }): (text: string) => number {
   return (text) => {
     const number = Number(text);
     const isValid = (whole ? /^\d+$/u : /^\d+(?:\.\d+)?$/u).test(text) && number > 0 && number <= max;
@@ -34,12 +34,12 @@ export function addHuntWorker(program: Command, surroundings: Surroundings, end:
     .addOption(connectOption())
     .addOption(
       new Option('--jobs <n>', 'number of worker processes (default: one per processor)').argParser(
-        parseAbove0('jobs', jobsMax, true),
+        parseAbove0('jobs', jobsMax, { whole: true }),
       ),
     )
     .addOption(
       new Option('--minutes <m>', 'start no new run after this time (default: no limit)').argParser(
-        parseAbove0('minutes', minutesMax, false),
+        parseAbove0('minutes', minutesMax, { whole: false }),
       ),
     )
     .addOption(new Option('--once', 'exit when the queue is empty').conflicts('idle'))
@@ -51,7 +51,7 @@ export function addHuntWorker(program: Command, surroundings: Surroundings, end:
     .option('--ledger <file>', 'where results are kept until the queue has them', 'hunts/ledger.sqlite')
     .addOption(
       new Option('--run-seconds <s>', 'wall time after which a run is aborted')
-        .argParser(parseAbove0('seconds', runSecondsMax, false))
+        .argParser(parseAbove0('seconds', runSecondsMax, { whole: false }))
         .default(120),
     )
     .addOption(new Option('--quiet', 'no progress on standard error'))

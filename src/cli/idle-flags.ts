@@ -22,7 +22,7 @@ const without = (other: string, flags: readonly string[]): IdleFlags => ({
   when: `without ${other}`,
 });
 
-const beside = (other: string, flags: readonly string[]): IdleFlags => ({
+const idleBeside = (other: string, flags: readonly string[]): IdleFlags => ({
   flags,
   isIdle: ({ flagValue }) => flagValue(other) !== undefined,
   when: `with ${other}`,
@@ -49,8 +49,8 @@ const makeIdleFlagsOfChecks = (checks: readonly string[], flags: readonly string
 /** The rules of each verb. A verb itself refuses flags that contradict each other. */
 const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
   run: [
-    beside('--path', ['--steps', '--seed']),
-    beside('--quiet', ['--verbose']),
+    idleBeside('--path', ['--steps', '--seed']),
+    idleBeside('--quiet', ['--verbose']),
     unless('--world', ['sim', 'direct'], ['--stepper']),
     {
       flags: ['--pack', '--from-journal', '--verbose'],
@@ -58,10 +58,10 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
       isIdle: ({ operands: [file = ''] }) => /\.[cm]?[jt]s$/u.test(file),
     },
   ],
-  replay: [without('--break-at', ['--inspect-port']), beside('--quiet', ['--verbose'])],
+  replay: [without('--break-at', ['--inspect-port']), idleBeside('--quiet', ['--verbose'])],
   export: [unless('--format', ['otel', 'tensorboard'], ['--begin'])],
   study: [
-    beside('--measures', [
+    idleBeside('--measures', [
       '--out',
       '--jobs',
       '--seeds',
@@ -76,7 +76,7 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
   why: [without('--inevitable', ['--moments', '--redraws', '--jobs'])],
   hunt: [
     without('--mutate', ['--mutants', '--equivalent', '--kill-share']),
-    beside('--mutate', ['--minutes', '--ledger', '--again', '--out', '--first', '--verbose']),
+    idleBeside('--mutate', ['--minutes', '--ledger', '--again', '--out', '--first', '--verbose']),
     unless('--search', ['seeds'], ['--ledger', '--verbose']),
     {
       flags: ['--take-over-after', '--connect-within'],

@@ -39,7 +39,7 @@ export async function subjectOf<Flags extends Pick<RunFlags, 'seed' | 'set' | 'q
     const isPath = argument === 'latest' || existsSync(followLink(argument));
     // Without these flags a folder is taken as a run, which starts no command.
     const project = flags.seed !== undefined || flags.set.length > 0 ? await projectFileIn(argument) : undefined;
-    return [isPath ? (project ?? argument) : await scenarioFile(argument, true), flags];
+    return [isPath ? (project ?? argument) : await scenarioFile(argument, { mayBeRun: true }), flags];
   }
   if (flags.seed !== undefined || flags.set.length > 0) return [await onlyScenario(verb, terminal), flags];
   const failure = huntFailure();

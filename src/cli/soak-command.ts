@@ -28,7 +28,7 @@ function parseDuration(text: string): Micros {
   return us;
 }
 
-const repeated = (flags: string, about: string): Option =>
+const repeatableOption = (flags: string, about: string): Option =>
   new Option(flags, about).argParser((value, values: readonly string[]) => [...values, value]).default([], 'none');
 
 /** Declares `orrery soak`. */
@@ -48,8 +48,8 @@ export function addSoak(program: Command, surroundings: Surroundings, end: (exit
       ).argParser((text) => (text === 'off' ? text : parseDuration(text))),
     )
     .addOption(new Option('--seed <n>', 'seed of the faults (default: a random one)').argParser(parseSeed))
-    .addOption(repeated('--set <path=value>', 'replace one value of the scenarios; may be repeated'))
-    .addOption(repeated('--work <kind>', 'an observation that must keep coming; may be repeated'))
+    .addOption(repeatableOption('--set <path=value>', 'replace one value of the scenarios; may be repeated'))
+    .addOption(repeatableOption('--work <kind>', 'an observation that must keep coming; may be repeated'))
     .option('--out <dir>', 'folder of the soak (default: runs/soak/<seed>)')
     .addOption(
       new Option('--judge <dir>', 'start nothing, and judge a finished, interrupted or running soak').conflicts([

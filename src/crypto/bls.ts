@@ -47,7 +47,7 @@ function pointOf<Point extends { is0(): boolean }>(
 }
 
 /** Remembers the latest results for public inputs of up to 256 bytes. */
-function remembering<Result>(most: number, compute: (bytes: Uint8Array) => Result): (bytes: Uint8Array) => Result {
+function memoize<Result>(most: number, compute: (bytes: Uint8Array) => Result): (bytes: Uint8Array) => Result {
   const known = new Map<string, Result>();
   return (bytes) => {
     if (bytes.length > 256) return compute(bytes);
@@ -60,9 +60,9 @@ function remembering<Result>(most: number, compute: (bytes: Uint8Array) => Resul
   };
 }
 
-const keyPoint = remembering(1_024, (bytes) => pointOf(G1.Point, publicKeyBytes, bytes));
-const signaturePoint = remembering(1_024, (bytes) => pointOf(G2.Point, signatureBytes, bytes));
-const messagePoint = remembering(64, (bytes) => longSignatures.hash(bytes, ciphersuite));
+const keyPoint = memoize(1_024, (bytes) => pointOf(G1.Point, publicKeyBytes, bytes));
+const signaturePoint = memoize(1_024, (bytes) => pointOf(G2.Point, signatureBytes, bytes));
+const messagePoint = memoize(64, (bytes) => longSignatures.hash(bytes, ciphersuite));
 
 function sumOf<Point extends { add(other: Point): Point }>(
   list: readonly Uint8Array[],

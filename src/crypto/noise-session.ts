@@ -56,7 +56,7 @@ function keyAt(primitives: Primitives, direction: Direction, nonce: number): Cip
   return key;
 }
 
-function advanced(primitives: Primitives, direction: Direction, oldest: number, next: number): Direction {
+function advanceDirection(primitives: Primitives, direction: Direction, oldest: number, next: number): Direction {
   return { key: keyAt(primitives, direction, oldest), epoch: epochOf(oldest), next };
 }
 
@@ -90,7 +90,7 @@ export function sealInSession(
     inPieces(primitives, encrypt, send.key, send.next, plaintext, pieceBytes),
   );
   const next = send.next + countNonces(plaintext);
-  return { state: { send: advanced(primitives, send, next, next), receive, missing, exporter }, sealed };
+  return { state: { send: advanceDirection(primitives, send, next, next), receive, missing, exporter }, sealed };
 }
 
 /**
@@ -115,7 +115,7 @@ export function openInSession(
   const missing = session.missing.filter((nonce) => nonce >= next - replayWindow && (nonce < first || nonce >= end));
   for (let nonce = Math.max(receive.next, next - replayWindow); nonce < first; nonce += 1) missing.push(nonce);
   return {
-    state: { send, receive: advanced(primitives, receive, missing[0] ?? next, next), missing, exporter },
+    state: { send, receive: advanceDirection(primitives, receive, missing[0] ?? next, next), missing, exporter },
     plaintext,
   };
 }

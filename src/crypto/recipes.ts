@@ -104,21 +104,21 @@ export const recipeOf = (call: string, ...inputs: readonly Recipe[]): Recipe => 
 export function parseRecipe(text: string): Recipe {
   if (text.length > lettersMax) throw new RecipeFailed(`a recipe has at most ${lettersMax} characters`);
   const tokens = (text.match(/[\w.-]+|\S/gu) ?? []).toReversed();
-  const unexpected = (wanted: string): RecipeFailed =>
+  const unexpectedError = (wanted: string): RecipeFailed =>
     new RecipeFailed(`expected ${wanted} ${tokens.length === 0 ? 'at the end' : `before "${tokens.at(-1)}"`}`);
   const takes = (token: string): boolean => tokens.at(-1) === token && tokens.pop() !== undefined;
   const parse = (depth: number): Recipe => {
     if (depth > depthMax) throw new RecipeFailed(`a recipe nests at most ${depthMax} calls: name its parts with "let"`);
-    if (!/^\w/u.test(tokens.at(-1) ?? '')) throw unexpected('a name or a call');
+    if (!/^\w/u.test(tokens.at(-1) ?? '')) throw unexpectedError('a name or a call');
     const word = tokens.pop()!;
     if (!takes('(')) return word;
     const inputs = [parse(depth + 1)];
     while (takes(',')) inputs.push(parse(depth + 1));
-    if (!takes(')')) throw unexpected('"," or ")"');
+    if (!takes(')')) throw unexpectedError('"," or ")"');
     return { call: word, inputs };
   };
   const recipe = parse(0);
-  if (tokens.length > 0) throw unexpected('the end');
+  if (tokens.length > 0) throw unexpectedError('the end');
   return recipe;
 }
 

@@ -31,21 +31,21 @@ function mask(seed: Uint8Array, length: number): Uint8Array {
   return concatBytes(...blocks).subarray(0, length);
 }
 
-function masked(bytes: Uint8Array, seed: Uint8Array): Uint8Array {
+function applyMask(bytes: Uint8Array, seed: Uint8Array): Uint8Array {
   return mask(seed, bytes.length).map((byte, index) => byte ^ (bytes[index] ?? 0));
 }
 
 /** EME-OAEP with an empty label. */
 function pad(key: Uint8Array, seed: Uint8Array): Uint8Array {
   const zeros = new Uint8Array(modulusBytes - key.length - 2 * 32 - 2);
-  const data = masked(concatBytes(sha256(new Uint8Array(0)), zeros, Uint8Array.of(1), key), seed);
-  return concatBytes(Uint8Array.of(0), masked(seed, data), data);
+  const data = applyMask(concatBytes(sha256(new Uint8Array(0)), zeros, Uint8Array.of(1), key), seed);
+  return concatBytes(Uint8Array.of(0), applyMask(seed, data), data);
 }
 
 function unpad(block: Uint8Array): Uint8Array | undefined {
   const data = block.subarray(33);
-  const seed = masked(block.subarray(1, 33), data);
-  const key = masked(data, seed).slice(-keyBytes);
+  const seed = applyMask(block.subarray(1, 33), data);
+  const key = applyMask(data, seed).slice(-keyBytes);
   return equalBytes(pad(key, seed), block) ? key : undefined;
 }
 

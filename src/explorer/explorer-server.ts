@@ -163,7 +163,7 @@ async function filesAnswer(
 }
 
 async function apiAnswer(api: Api, request: IncomingMessage, path: string, query: URLSearchParams): Promise<Content> {
-  const words = path.slice('/api/'.length).split('/').map(decoded);
+  const words = path.slice('/api/'.length).split('/').map(decodeWord);
   const { method = 'GET' } = request;
   const body = method === 'POST' ? await bodyOf(request) : undefined;
   const answered = await api.answer(method, words, new Query(query), body);
@@ -171,7 +171,7 @@ async function apiAnswer(api: Api, request: IncomingMessage, path: string, query
   return { type: 'application/json', bytes: JSON.stringify(answered) };
 }
 
-function decoded(word: string): string {
+function decodeWord(word: string): string {
   try {
     return decodeURIComponent(word);
   } catch {

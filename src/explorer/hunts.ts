@@ -187,11 +187,13 @@ export class Hunts {
   }
 
   #describe(summary: HuntSummary): Hunt {
-    const listed = (file: string): string => relative(this.#root, resolve(this.#root, file)).split(sep).join('/');
+    const pathFromRoot = (file: string): string => relative(this.#root, resolve(this.#root, file)).split(sep).join('/');
     const scenarios = summary.scenarios.map((scenario) => ({
       ...scenario,
-      file: listed(scenario.file),
-      failures: scenario.failures.map((one) => (one.path === undefined ? one : { ...one, path: listed(one.path) })),
+      file: pathFromRoot(scenario.file),
+      failures: scenario.failures.map((one) =>
+        one.path === undefined ? one : { ...one, path: pathFromRoot(one.path) },
+      ),
     }));
     return { ...summary, scenarios, hunt: huntIdOf(this.#root, summary), state: 'ended', message: '', planned: null };
   }

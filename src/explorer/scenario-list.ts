@@ -10,12 +10,12 @@ import { storedResultsIn } from './stored-results.ts';
  * in `scenarios` come first.
  */
 export async function scenariosIn(root: string): Promise<ScenarioEntry[]> {
-  const listed = (path: string): string => relative(root, path).split(sep).join('/');
+  const pathFromRoot = (path: string): string => relative(root, path).split(sep).join('/');
   const { shrunkFiles, huntFiles } = storedResultsIn(root);
   const findFolders = huntFiles
     .map((path) => join(dirname(path), 'found'))
     .filter((path) => lstatSync(path, { throwIfNoEntry: false })?.isDirectory());
-  const shrunk = new Set(shrunkFiles.map(listed));
+  const shrunk = new Set(shrunkFiles.map(pathFromRoot));
   // The usual folders are searched even if they are symbolic links.
   const links = usualFolders
     .map((name) => join(root, name))
@@ -23,7 +23,7 @@ export async function scenariosIn(root: string): Promise<ScenarioEntry[]> {
   const entries = new Map<string, ScenarioEntry>();
   for (const folder of new Set([root, ...links, ...findFolders, ...shrunkFiles.map(dirname)])) {
     for (const found of await findScenarios(folder)) {
-      const file = listed(join(folder, found.file));
+      const file = pathFromRoot(join(folder, found.file));
       const isFind = findFolders.includes(dirname(join(root, file)));
       entries.set(file, { ...found, file, ...(shrunk.has(file) && { isShrunk: true }), ...(isFind && { isFind }) });
     }

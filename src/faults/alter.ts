@@ -8,7 +8,7 @@ import { programPayloadOf } from '../kernel/user-code/program-payloads.ts';
 /** The message that a receiver gets if the bytes no longer decode. No role knows its kind. */
 const garbage: Message = { kind: '' };
 
-function flipped(given: Uint8Array, { drawKey }: Frame): Uint8Array {
+function flipOneBit(given: Uint8Array, { drawKey }: Frame): Uint8Array {
   const bytes = new Uint8Array(given);
   const bit = Math.floor(drawUniform(drawKey, purposes.corrupt, 1) * bytes.length * 8);
   bytes[bit >> 3]! ^= 1 << (bit & 7);
@@ -17,7 +17,7 @@ function flipped(given: Uint8Array, { drawKey }: Frame): Uint8Array {
 
 /** The frame with one keyed bit flipped; its message is what the changed bytes decode to. */
 export function alter(frame: Frame): Frame {
-  const bytes = flipped(frame.bytes, frame);
+  const bytes = flipOneBit(frame.bytes, frame);
   return { ...frame, bytes, message: decodeMessage(bytes) ?? garbage, isChecked: false };
 }
 
@@ -28,6 +28,6 @@ export function alter(frame: Frame): Frame {
 export function alterPayload(frame: Frame): Frame {
   const payload = programPayloadOf(frame.message);
   if (payload === undefined) return frame;
-  const message = { ...frame.message, bytes: flipped(payload, frame) };
+  const message = { ...frame.message, bytes: flipOneBit(payload, frame) };
   return { ...frame, bytes: encode(message), message, isChecked: false };
 }

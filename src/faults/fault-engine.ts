@@ -48,7 +48,7 @@ type LinkRule = Extract<FrameFault, { on: 'link' }>;
 export class FaultEngine {
   readonly #world: FaultWorld;
   /** The root key of the draws of faults; it stays the same for the whole run, also after a reseed. */
-  readonly #standingRoot: DrawKey;
+  readonly #fixedRoot: DrawKey;
   readonly #faults: Map<string, Fault>;
   /** Faults that wait for an observation, by its kind. */
   readonly #awaited = new Map<string, Fault[]>();
@@ -69,14 +69,14 @@ export class FaultEngine {
   constructor(
     world: FaultWorld,
     faults: readonly Fault[],
-    standingRoot: DrawKey,
+    fixedRoot: DrawKey,
     ways?: MachineRoutes,
     healAtUs = Infinity,
   ) {
     this.#healAtUs = healAtUs;
     this.#ways = ways;
     this.#world = world;
-    this.#standingRoot = standingRoot;
+    this.#fixedRoot = fixedRoot;
     this.#faults = new Map(faults.map((fault) => [fault.id, fault]));
     for (const fault of faults) {
       const { trigger } = fault;
@@ -223,11 +223,11 @@ export class FaultEngine {
     const [id, { nodes }] = waiting;
     if (nodes.length === 1) this.#active.delete(id);
     else this.#active.set(id, { nodes: nodes.filter((other) => other !== node), others: [] });
-    this.#stopAfterWait(this.#faults.get(id)!, node, true);
+    this.#stopAfterWait(this.#faults.get(id)!, node, { countsAsHit: true });
   }
 
   /** Ends the wait of a fault with `inWrite` on one node, and stops its machine. */
-  #stopAfterWait({ id, effect }: Fault, node: NodeId, countsAsHit: boolean): void {
+  #stopAfterWait({ id, effect }: Fault, node: NodeId, { countsAsHit }: { readonly countsAsHit: boolean }): void {
     assert(waitsForWrite(effect), `fault "${id}" waits for no write`);
     const { kind, restartAfterUs } = effect;
     const downUs = restartAfterUs && Math.min(restartAfterUs, this.#healAtUs - this.#world.now);
@@ -260,7 +260,7 @@ export class FaultEngine {
   }
 
   #ruleOf(id: string, { link, messages }: LinkRule, from: readonly NodeId[], to: readonly NodeId[]): FrameRule {
-    const word = drawWord(childKey(this.#standingRoot, `fault ${id}`), purposes.rule);
+    const word = drawWord(childKey(this.#fixedRoot, `fault ${id}`), purposes.rule);
     const ways = this.#ways;
     if (ways !== undefined && messages === undefined) {
       const senders = ways.withMates(from);
@@ -286,7 +286,7 @@ export class FaultEngine {
     this.#active.delete(id);
     if (waitsForWrite(effect)) {
       // A written fault that has not met its point must not let the run pass.
-      for (const node of active?.nodes ?? []) this.#stopAfterWait(fault, node, fault.drawn);
+      for (const node of active?.nodes ?? []) this.#stopAfterWait(fault, node, { countsAsHit: fault.drawn });
       return;
     }
     if (kind.betweenNodesUs?.(effect) !== undefined) return this.#strikeNodes(fault, active?.nodes ?? []);

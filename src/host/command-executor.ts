@@ -59,7 +59,7 @@ export interface CommandingNode {
 }
 
 /** Signed frames keep this function, also in a checkpoint. It therefore must not hold on to the node or its world. */
-function signingAs(node: NodeId, signer: SignerPort): SignStatement {
+function createSigner(node: NodeId, signer: SignerPort): SignStatement {
   return (statement) => toHex(signer.sign(node, frameBytesToSign(statement)));
 }
 
@@ -199,7 +199,7 @@ export class CommandExecutor {
     // An adversary may send a sealed kind in the clear. The receiver must then check the frame, and refuses it.
     const sent = sealed === true ? { ...content, isValid: false } : content;
     const frame = this.#makeFrame(command.to, sent, protocol, cause);
-    if (signed) signLazily(frame, (this.#sign ??= signingAs(id, this.#ports.signer)));
+    if (signed) signLazily(frame, (this.#sign ??= createSigner(id, this.#ports.signer)));
     observer.command(id, command, 0, frame);
     if (isWithinLimits(frame)) transport.send(frame);
     else transport.refuse(frame, 'tooLarge');

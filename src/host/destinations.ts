@@ -105,9 +105,9 @@ export class Destinations {
   }
 
   save(): Value {
-    const saved = (one: Destination | undefined): Value[] =>
-      one === undefined ? [] : [{ to: one.to, kind: one.kind, counts: one.save() }, ...saved(one.other)];
-    return this.#byReceiver.values().flatMap(saved);
+    const saveChain = (one: Destination | undefined): Value[] =>
+      one === undefined ? [] : [{ to: one.to, kind: one.kind, counts: one.save() }, ...saveChain(one.other)];
+    return this.#byReceiver.values().flatMap(saveChain);
   }
 
   load(incarnation: number, saved: Value): void {

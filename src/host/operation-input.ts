@@ -25,7 +25,7 @@ export type JudgedInput = { readonly input: ValueMap } | InputRefusal;
 type Path = readonly PropertyKey[];
 
 const mebibytes = (bytes: number): string => `${bytes / 1_048_576} MiB`;
-const shown = (text: string, lengthMax: number): string => printable(abridged(text, lengthMax).toWellFormed());
+const shorten = (text: string, lengthMax: number): string => printable(abridged(text, lengthMax).toWellFormed());
 
 /** `problem` continues a sentence whose subject is the field. */
 export function inputRefusalAt(
@@ -33,7 +33,7 @@ export function inputRefusalAt(
   problem: string,
   declined: InputRefusal['declined'] = 'badInput',
 ): InputRefusal {
-  const steps = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${shown(String(step), 60)}`));
+  const steps = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${shorten(String(step), 60)}`));
   const field = steps.join('').replace(/^\./u, '');
   return { declined, field, message: `${path.length === 0 ? 'the input' : `the field "${field}"`} ${problem}` };
 }
@@ -53,7 +53,7 @@ export function judgeInput(operations: OperationDefinitions | undefined, name: s
     const fields = withDefaults(schema, given);
     return new InputWalk(isTyped).refusalOf(fields) ?? bySchema(schema, fields, isTyped);
   } catch (error) {
-    return inputRefusalAt([], `could not be checked: ${shown(String(error), 200)}`);
+    return inputRefusalAt([], `could not be checked: ${shorten(String(error), 200)}`);
   }
 }
 
@@ -192,6 +192,6 @@ function whyRefused(schema: InputSchema, input: object): InputRefusal {
   if (issue.message === 'Missing key') return inputRefusalAt(path, 'is missing');
   return inputRefusalAt(
     path,
-    `does not follow the schema: ${shown(issue.message, 200)}${jsonFormRemedy(issue.message)}`,
+    `does not follow the schema: ${shorten(issue.message, 200)}${jsonFormRemedy(issue.message)}`,
   );
 }

@@ -132,7 +132,7 @@ function judgeFinalValue(
 
   const value = end.values[name];
   if (value === undefined) return { ...unmet, because: end.whyOmitted?.[name] ?? `${name} was never measured` };
-  if (!end.awaitsNoNode) return { ...unmet, because: `the work was unfinished, with ${name} at ${rounded(value)}` };
+  if (!end.awaitsNoNode) return { ...unmet, because: `the work was unfinished, with ${name} at ${roundFigure(value)}` };
   if ((evaluatedRound ?? Infinity) < (end.round ?? 0)) {
     return { ...unmet, because: `the delivered model, of round ${end.round}, was not evaluated` };
   }
@@ -144,8 +144,8 @@ function judgeFinalValue(
   }
   if (compares(value, bound.comparison, limit)) return satisfied;
   const baseline = bound.baseline?.value;
-  const origin = baseline === undefined ? '' : `; the baseline is ${rounded(baseline)}`;
-  const because = `${name} ended at ${rounded(value)}, not ${bound.comparison} ${rounded(limit)}${origin}`;
+  const origin = baseline === undefined ? '' : `; the baseline is ${roundFigure(baseline)}`;
+  const because = `${name} ended at ${roundFigure(value)}, not ${bound.comparison} ${roundFigure(limit)}${origin}`;
   return { ...unmet, expired: true, because };
 }
 
@@ -161,7 +161,7 @@ export function limitOf({ bound, baseline }: MeasureBound): number | undefined {
 /** Says what became of a measure whose `eventually` was met; undefined if its final value still meets the bound. */
 export function describeLapse(name: string, bound: MeasureBound, value: number | undefined): string | undefined {
   if (value === undefined || compares(value, bound.comparison, bound.bound)) return undefined;
-  return `${name} ended at ${rounded(value)}`;
+  return `${name} ended at ${roundFigure(value)}`;
 }
 
-const rounded = (value: number): number => Number(value.toPrecision(6));
+const roundFigure = (value: number): number => Number(value.toPrecision(6));

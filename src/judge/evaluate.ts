@@ -83,12 +83,14 @@ type SlotState = {
   standing: Standing | null;
 };
 
+/** One property of the run, with what it has seen so far. `PropertyTally` of tally.ts explains the fields. */
 interface Slot extends SlotState {
   readonly property: Property;
   readonly stated: boolean;
   readonly breaks: boolean;
 }
 
+/** Judges one run: it gives each observation to the properties that watch its kind, and collects their findings. */
 export class Evaluation {
   readonly #slots: readonly Slot[];
   readonly #watchers = new Map<string, Slot[]>();
@@ -105,8 +107,10 @@ export class Evaluation {
     this.#thrownWords = thrownWords;
     const stated = new Set(expectations.map(({ property }) => property.name));
     this.#slots = [
-      ...invariants.filter(({ name }) => !stated.has(name)).map((property) => this.#newSlot(property, false, false)),
-      ...expectations.map(({ property, breaks }) => this.#newSlot(property, true, breaks)),
+      ...invariants
+        .filter(({ name }) => !stated.has(name))
+        .map((property) => this.#newSlot(property, { stated: false, breaks: false })),
+      ...expectations.map(({ property, breaks }) => this.#newSlot(property, { stated: true, breaks })),
     ];
     const names = new Set(this.#slots.map(({ property }) => property.name));
     assert(names.size === this.#slots.length, 'two expectations of one run have the same name');
@@ -156,7 +160,8 @@ export class Evaluation {
       const { because, isInconclusive = false } = outcome;
       if ((property.kind !== 'always' && !isInconclusive) || because === undefined) return;
       slot.standing = { because, facts: [], isInconclusive };
-      // Written calls pass with a remark. `applied` stays as it is, so a hunt does not count the run as judged.
+      // An inconclusive answer makes a run with drawn calls vacuous. A run with only written calls passes with a remark
+      // instead, so the answer counts as held. `applied` stays as it is, so a hunt does not count the run as judged.
       if (isInconclusive && property.kind === 'always' && !this.#hasWorkload) slot.held += 1;
       return;
     }
@@ -174,7 +179,7 @@ export class Evaluation {
     slot.finding ??= findingOf(property, observation, outcome); // The first violation explains the later ones.
   }
 
-  #newSlot(property: Property, stated: boolean, breaks: boolean): Slot {
+  #newSlot(property: Property, { stated, breaks }: Pick<Slot, 'stated' | 'breaks'>): Slot {
     const slot = {
       property,
       stated,

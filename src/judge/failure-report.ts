@@ -120,7 +120,7 @@ export function describeFinding(finding: Finding): string[] {
     ...selectShownLines(laterLines).flatMap((line) =>
       (finding.class === 'stalled' || advicePattern.test(line)) && line.length > reportColumnsMax
         ? wrapped(line, '  ', adviceLinesMax)
-        : shortened(line),
+        : shortenLine(line),
     ),
     ...(timeline === undefined ? formatList('facts', finding.facts, factsMax, factText) : timelineLines(timeline)),
   ];
@@ -147,12 +147,12 @@ function ancestorText({ sequence, at, node, event, happening }: Cause): string {
 /** A heading and its items, one line each, with a count of the omitted items. */
 function formatList<Item>(title: string, items: readonly Item[], max: number, text: (item: Item) => string): string[] {
   if (items.length === 0) return [];
-  const shown = items.slice(0, max).map((item) => shortened(`  ${text(item)}`));
+  const shown = items.slice(0, max).map((item) => shortenLine(`  ${text(item)}`));
   const omittedCount = items.length - shown.length;
   return [`${title}:`, ...shown, ...(omittedCount === 0 ? [] : [`  … and ${omittedCount} more`])];
 }
 
-function shortened(line: string): string {
+function shortenLine(line: string): string {
   const flat = printable(withTimerNames(line));
   return abridged(flat, reportColumnsMax);
 }
@@ -173,7 +173,7 @@ export function wrapped(text: string, indent: string, linesMax: number): string[
   lines.push(line);
   const firstLines = lines.slice(0, linesMax);
   if (lines.length > linesMax) firstLines[linesMax - 1] = `${firstLines[linesMax - 1]!} …`;
-  return firstLines.map(shortened);
+  return firstLines.map(shortenLine);
 }
 
 /** A word of a shell command; spaces inside quotation marks belong to it. */

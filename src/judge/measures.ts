@@ -179,7 +179,9 @@ function observeValue(
   const read = readMeasure(observation, measure);
   if (read === undefined) return irrelevant;
   const { value, round, words } = read;
-  if (isTooLate(observation.at, round, bound)) return bound.kind === 'eventually' ? expired(state) : irrelevant;
+  if (isTooLate(observation.at, round, bound)) {
+    return bound.kind === 'eventually' ? expiredOutcomeOf(state) : irrelevant;
+  }
   state.last = { value, round, fact: { ...factOf(observation, words) } };
   if (compares(value, bound.comparison, bound.bound)) return satisfied;
   if (bound.kind !== 'always') return unmet;
@@ -218,10 +220,10 @@ function atTheEnd(state: MeasureState, end: Observation, bound: MeasureBound): P
   const allRounds = bound.withinRounds !== undefined && last.round !== null && last.round >= bound.withinRounds;
   const allTime = bound.withinUs !== undefined && end.at >= bound.withinUs;
   const isOver = allRounds || allTime || end.data['finished'] === true;
-  return isOver ? expired(state) : { ...unmet, because: last.fact.words, facts: [last.fact] };
+  return isOver ? expiredOutcomeOf(state) : { ...unmet, because: last.fact.words, facts: [last.fact] };
 }
 
-function expired({ last }: MeasureState): PropertyOutcome {
+function expiredOutcomeOf({ last }: MeasureState): PropertyOutcome {
   const because = last === null ? 'nothing was measured in time' : `last measurement: ${last.fact.words}`;
   return { applies: true, holds: false, expired: true, because, facts: last === null ? [] : [last.fact] };
 }

@@ -14,6 +14,7 @@ export interface PropertyTally {
   readonly property: Property;
   /** Whether the scenario names the property, which must then be exercised. */
   readonly stated: boolean;
+  /** Whether the scenario expects the run to violate the property. */
   readonly breaks: boolean;
   /** How often the property applied, that is, how often its precondition was true. */
   readonly applied: number;

@@ -172,10 +172,10 @@ function cosKernel(x: number): number {
 }
 
 /** The quadrant 0 to 3 of an angle, and what is left of it, in [−pi/4, pi/4]. */
-function quadrant(x: number): [number, number] {
+function reduceAngle(x: number): { readonly quadrant: number; readonly rest: number } {
   assert(Math.abs(x) <= 1e6, `sin and cos are exact enough up to 1e6 radians, got ${x}`);
   const k = Math.round(x / 1.5707963267948966);
-  return [((k % 4) + 4) % 4, x - k * halfPiHigh - k * halfPiMiddle - k * halfPiLow];
+  return { quadrant: ((k % 4) + 4) % 4, rest: x - k * halfPiHigh - k * halfPiMiddle - k * halfPiLow };
 }
 
 /**
@@ -189,9 +189,9 @@ function quadrant(x: number): [number, number] {
  * ```
  */
 export function sin(x: number): number {
-  const [q, r] = quadrant(x);
-  const value = q % 2 === 0 ? sinKernel(r) : cosKernel(r);
-  return q < 2 ? value : -value;
+  const { quadrant, rest } = reduceAngle(x);
+  const value = quadrant % 2 === 0 ? sinKernel(rest) : cosKernel(rest);
+  return quadrant < 2 ? value : -value;
 }
 
 /**
@@ -205,9 +205,9 @@ export function sin(x: number): number {
  * ```
  */
 export function cos(x: number): number {
-  const [q, r] = quadrant(x);
-  const value = q % 2 === 0 ? cosKernel(r) : sinKernel(r);
-  return q === 0 || q === 3 ? value : -value;
+  const { quadrant, rest } = reduceAngle(x);
+  const value = quadrant % 2 === 0 ? cosKernel(rest) : sinKernel(rest);
+  return quadrant === 0 || quadrant === 3 ? value : -value;
 }
 
 // a, b, c and d of Acklam's page, the constant term first.

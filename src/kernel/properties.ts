@@ -287,7 +287,7 @@ function markLost(value: unknown): void {
  * `maker`. With `countsRisk`, violations that are made in advance and joined by `&&` count as lost, because the first
  * of them could never be reported.
  */
-function findLostOrWarn(unread: Unread, maker: string, countsRisk: boolean = false): PropertyOutcome | undefined {
+function findLostOrWarn(unread: Unread, maker: string, { countsRisk = false } = {}): PropertyOutcome | undefined {
   for (const [violation, origin] of unread) {
     if (origin === 'lost' || isLostFailure(origin, countsRisk)) return violation;
   }
@@ -392,7 +392,7 @@ export function applyProperty(property: Property, state: Value, observation: Obs
  */
 function refuseDroppedViolation({ name }: Property): void {
   if (unreadViolations === undefined) return;
-  const dropped = findLostOrWarn(unreadViolations, `the expectation "${name}"`, true);
+  const dropped = findLostOrWarn(unreadViolations, `the expectation "${name}"`, { countsRisk: true });
   if (dropped === undefined) return;
   throw new PropertyFailed(
     `it called violated(${describeValue(dropped.because)}) and did not return that: ` +

@@ -25,6 +25,9 @@ export abstract class BaseStep<
   /**
    * The state with all changes so far. The values of its fields are shared with earlier states, and must not be
    * mutated.
+   *
+   * `const { state } = step` takes no snapshot. `Step.set` writes into this same object, so `state` shows every later
+   * `set`. To keep an old value, read its field first. A `CopyingStep` differs: its `set` replaces the object.
    */
   state: State;
   readonly commands: StepCommand[];

@@ -55,7 +55,7 @@ export function backOff(firstWait: number, retries: number, doublingsMax = 30): 
 }
 
 const dayMs = 86_400_000;
-const padded = (value: number, digits: number): string => String(Math.floor(value)).padStart(digits, '0');
+const pad = (value: number, digits: number): string => String(Math.floor(value)).padStart(digits, '0');
 
 /**
  * Whole milliseconds since 1970 as ISO 8601, in UTC. Such texts are ordered like their times. The date follows
@@ -71,9 +71,9 @@ export function isoTextOf(ms: number): string {
   const dayOfYear = dayOfEra - (365 * year + Math.floor(year / 4) - Math.floor(year / 100));
   const month = Math.floor((5 * dayOfYear + 2) / 153);
   const day = dayOfYear - Math.floor((153 * month + 2) / 5) + 1;
-  const date = [padded(400 * era + year + Number(month > 9), 4), padded(((month + 2) % 12) + 1, 2), padded(day, 2)];
+  const date = [pad(400 * era + year + Number(month > 9), 4), pad(((month + 2) % 12) + 1, 2), pad(day, 2)];
 
   const msOfDay = ms - dayMs * days;
-  const time = [msOfDay / 3_600_000, (msOfDay / 60_000) % 60, (msOfDay / 1_000) % 60].map((part) => padded(part, 2));
-  return `${date.join('-')}T${time.join(':')}.${padded(msOfDay % 1_000, 3)}Z`;
+  const time = [msOfDay / 3_600_000, (msOfDay / 60_000) % 60, (msOfDay / 1_000) % 60].map((part) => pad(part, 2));
+  return `${date.join('-')}T${time.join(':')}.${pad(msOfDay % 1_000, 3)}Z`;
 }

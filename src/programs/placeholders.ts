@@ -9,7 +9,7 @@ const listPattern = /(?<!\{)\{(nodes|others)\.([\w-]+)\}/u;
 /** What is repeated for each node of a list: `http://{nodes.server}:80` in `--peers=http://{nodes.server}:80`. */
 const wordPattern = /[^\s,=]+/gu;
 
-function filled(text: string, { self, known }: MachineIdentity): string {
+function fillText(text: string, { self, known }: MachineIdentity): string {
   const repeated = (word: string): string => {
     const [placeholder, which, role] = listPattern.exec(word) ?? [];
     if (placeholder === undefined) return word;
@@ -38,7 +38,7 @@ export function commandOf(
   identity: MachineIdentity,
 ): { readonly args: readonly string[]; readonly env: Readonly<Record<string, string>> } {
   return {
-    args: args.map((text) => filled(String(text), identity)),
-    env: Object.fromEntries(Object.entries(env).map(([name, text]) => [name, filled(String(text), identity)])),
+    args: args.map((text) => fillText(String(text), identity)),
+    env: Object.fromEntries(Object.entries(env).map(([name, text]) => [name, fillText(String(text), identity)])),
   };
 }

@@ -69,7 +69,7 @@ export async function soakReport({ verdict, series, histories }: JudgedSoak): Pr
   const specification = withParameters(await readChart('soak-series'), times);
   const lineChart: LineChart = (name, title, caption, lines) => {
     const rows = lines.flatMap(([label, points]) =>
-      thinned(points, durationUs).map(([at, value]) => [label, minutesOf(at), value]),
+      thinOutPoints(points, durationUs).map(([at, value]) => [label, minutesOf(at), value]),
     );
     const tables = { series: { columns: ['series', 'time_min', 'value'], rows } };
     return rows.length === 0 ? [] : [{ name: slugOf(name), title, caption, specification, tables, span: 'half' }];
@@ -104,7 +104,7 @@ export async function soakReport({ verdict, series, histories }: JudgedSoak): Pr
   });
 }
 
-function thinned(points: readonly Point[], durationUs: number): Point[] {
+function thinOutPoints(points: readonly Point[], durationUs: number): Point[] {
   return [...Map.groupBy(points, ([at]) => Math.floor((at * pointsPerLine) / Math.max(1, durationUs))).values()].map(
     (part) => [median(part, ([at]) => at)!, Number(median(part, ([, value]) => value)!.toPrecision(4))],
   );

@@ -207,20 +207,24 @@ export class CallTally {
     });
   }
 
-  #whyUnmade({ id, who, trigger }: WrittenCall): [property: string, message: string] {
+  #whyUnmade({ id, who, trigger }: WrittenCall): { readonly property: string; readonly message: string } {
     const property = `the call ${id} is made`;
-    if (isFinalCall(id) && !this.#isUnverified) return [property, 'it was never made: it selects no living node'];
+    if (isFinalCall(id) && !this.#isUnverified) {
+      return { property, message: 'it was never made: it selects no living node' };
+    }
     const previous = trigger.kind === 'record' && trigger.record === endedKind ? String(trigger.where['call']) : '';
     if (this.#unmade.has(previous) || this.#openSince.has(previous)) {
-      return [property, `it was never made: it follows ${previous}, which did not end`];
+      return { property, message: `it was never made: it follows ${previous}, which did not end` };
     }
-    if (who.kind !== 'state' || isObserver(who)) return [property, 'it was never made: its moment did not come'];
+    if (who.kind !== 'state' || isObserver(who)) {
+      return { property, message: 'it was never made: its moment did not come' };
+    }
     const selector = `{ ${who.role}: ${who.state} }`;
     const doubt = trigger.kind === 'time' || this.#written.has(previous) ? '' : ', or its moment did not come';
-    return [
-      `a node matches ${selector} for the call ${id}`,
-      `it was never made: ${selector} matched no node before the call's \`timeout\` or the end of the run${doubt}`,
-    ];
+    return {
+      property: `a node matches ${selector} for the call ${id}`,
+      message: `it was never made: ${selector} matched no node before the call's \`timeout\` or the end of the run${doubt}`,
+    };
   }
 
   /** What had to happen and did not, in a run that reached its end. */
@@ -238,7 +242,10 @@ export class CallTally {
     if (this.#hasUnreadKeys) {
       add('vacuous', 'every key gets a final read', 'there are too many: use fewer keys, or write `finally.verify`');
     }
-    for (const id of this.#unmade) add('vacuous', ...this.#whyUnmade(this.#written.get(id)!));
+    for (const id of this.#unmade) {
+      const { property, message } = this.#whyUnmade(this.#written.get(id)!);
+      add('vacuous', property, message);
+    }
     for (const [group, end] of this.#unanswered) {
       // The findings above say why no written call was made.
       if (group === 'the scenario' && this.#calls === 0) continue;

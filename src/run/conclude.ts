@@ -88,10 +88,10 @@ export async function concludeRun(
     const settled = folder.settle();
     await rememberIfOwn(settled.path, options);
     if (options.shownFolder === undefined) {
-      const named = (path: string): string =>
+      const showPath = (path: string): string =>
         path === folder.path ? options.folder! : join(dirname(options.folder!), basename(path));
-      shown = named(settled.path);
-      notes = notesOf(settled, named);
+      shown = showPath(settled.path);
+      notes = notesOf(settled, showPath);
       disclosures = await listDisclosures(shown, inputs);
     }
     if (existsSync(join(settled.path, runFiles.bestModel))) notes = [...notes, bestModelNote];
@@ -236,11 +236,11 @@ function describeResults({ outcome, complete, stopReason, findings }: FinishedRu
   // A run has such a finding if nodes that it waits for have not finished.
   const hasStalled = findings.some((finding) => finding.class === 'stalled');
   const isFinished = complete && !hasStalled && stopReason === undefined;
-  const titled = (title: string, { result, exposure = [] }: Partial<Outcome> = {}): readonly string[] =>
+  const linesUnderTitle = (title: string, { result, exposure = [] }: Partial<Outcome> = {}): readonly string[] =>
     result === undefined ? exposure : [`${title}:`, ...[...result.lines, ...exposure].map((line) => `  ${line}`)];
   return (
-    outcome.jobs?.flatMap((job) => titled(`The model of ${job.name}`, job.outcome)) ??
-    titled(isFinished ? 'The delivered model' : 'The latest model of the unfinished training', outcome)
+    outcome.jobs?.flatMap((job) => linesUnderTitle(`The model of ${job.name}`, job.outcome)) ??
+    linesUnderTitle(isFinished ? 'The delivered model' : 'The latest model of the unfinished training', outcome)
   );
 }
 

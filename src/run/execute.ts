@@ -121,7 +121,7 @@ export async function execute(scenario: ResolvedScenario, registry: Registry, po
   return new RunningScenario(scenario, registry, ports, { calls, carriage }).run();
 }
 
-/** What makes the calls of a scenario in its world. */
+/** Loads the part of a world that acts as the owner of its nodes, and makes the scenario's calls. */
 export async function ownerFor(
   plan: CallPlan,
   scenario: ResolvedScenario,
@@ -202,8 +202,8 @@ const endWords: Readonly<Record<Exclude<EndReason, 'stalled'>, string>> = {
 const batchEvents = 100;
 
 /**
- * Slices are also limited by event count, regardless of the clock: with 20 ms slices, 500 for the first and 500 more
- * for each next one.
+ * A slice is also limited by its number of events, whatever the clock says. With slices of 20 ms, the first may have
+ * 500 events, and each later one 500 more, up to `sliceEventsMax`.
  */
 const sliceEventsPerSecond = 25_000;
 const sliceEventsMax = 50_000;
@@ -267,18 +267,18 @@ class RunningScenario {
       blobs: this.#blobs,
       signer,
       watcher: this.#judged.watcher,
-      recording: this.#recording(),
+      recording: this.#readRecording(),
     });
   }
 
   /** The recording that the scenario names. The code that read its file has validated it. */
-  #recording(): Recording | undefined {
+  #readRecording(): Recording | undefined {
     if (this.#scenario.recording === undefined) return undefined;
     return decodeRecording(present(this.#ports.files.get(recordingName), 'the recording of the scenario'));
   }
 
   async run(): Promise<Execution> {
-    this.#progress();
+    this.#reportProgress();
     const end = await this.#loop();
     const { now, counters, recreation } = this.#world;
     const isQuiet = this.#world.nextAt === undefined;
@@ -289,7 +289,7 @@ class RunningScenario {
       unfinished: this.#world.unfinished(),
       abandoned: this.#world.listAbandoned(),
     });
-    const remarked = (finding: Finding): Finding =>
+    const addRemarks = (finding: Finding): Finding =>
       withInterruptionRemark(
         withCorruptionRemark(finding, counters.corruptions, this.#scenario),
         counters.interruptions,
@@ -298,8 +298,8 @@ class RunningScenario {
     const { unusedRule } = judged.outcome;
     const execution: Execution = {
       ...judged,
-      summary: { ...judged.summary, findings: judged.summary.findings.map(remarked) },
-      findings: this.#findings.map(remarked),
+      summary: { ...judged.summary, findings: judged.summary.findings.map(addRemarks) },
+      findings: this.#findings.map(addRemarks),
       complete: end.complete,
       events: counters.inputs,
       messages: counters.messages,
@@ -322,7 +322,10 @@ class RunningScenario {
     return (await import('./unexplored.ts')).excuseDelays(execution, this.#judged.waitObservations);
   }
 
-  /** Properties and programs that restart turn their errors into findings, and so does a task that fails. */
+  /**
+   * Looks for trouble of the real machine behind the findings, such as a lack of memory. Properties, tasks and programs
+   * that restart catch their own errors, so such trouble may appear as an ordinary finding.
+   */
   #findTroubleBehind(findings: readonly Finding[]): Abort | undefined {
     if (findings.length === 0) return undefined;
     const starved = findings.find(({ message }) => showsLackOfMemory(message));
@@ -351,20 +354,20 @@ class RunningScenario {
     try {
       this.#begin();
     } catch (error) {
-      return this.#crashed(error);
+      return this.#endAsCrashed(error);
     }
     for (;;) {
-      if (signal.aborted) return this.#interrupted();
+      if (signal.aborted) return this.#endAsInterrupted();
       if (this.#ports.taskTrouble?.() !== undefined) this.#taskTroubleMoment ??= this.#nextMoment();
       let progress: AdvanceResult;
       try {
         progress = withRunClock(clock, () => watched(() => this.#slice()));
         if (progress.kind === 'waiting') await orAborted(progress.job.ready(), signal);
       } catch (error) {
-        return this.#crashed(error);
+        return this.#endAsCrashed(error);
       }
-      this.#progress();
-      if (progress.kind === 'done') return this.#done(progress.why);
+      this.#reportProgress();
+      if (progress.kind === 'done') return this.#endAsDone(progress.why);
       if (progress.kind === 'waiting') continue;
       await yieldTurn();
     }
@@ -418,35 +421,35 @@ class RunningScenario {
     return progress;
   }
 
-  #finding(verdict: Finding['class'], message: string, node: string): void {
+  #addFinding(verdict: Finding['class'], message: string, node: string): void {
     const event = this.#judged.lastEvent;
     this.#findings.push({ class: verdict, property: '', at: this.#world.now, node, event, message, facts: [] });
   }
 
-  #interrupted(): { complete: boolean; because: string } {
-    this.#finding('interrupted', 'the run was interrupted before its end', '');
+  #endAsInterrupted(): { complete: boolean; because: string } {
+    this.#addFinding('interrupted', 'the run was interrupted before its end', '');
     return { complete: false, because: 'it was interrupted' };
   }
 
   /** An error during a run is trouble of the real machine, or a programming error in a role, a task, or Orrery. */
-  #crashed(error: unknown): { complete: boolean; because: string } {
+  #endAsCrashed(error: unknown): { complete: boolean; because: string } {
     this.#abort = findAbort(error);
-    if (this.#abort !== undefined && this.#ports.signal.aborted) return this.#interrupted();
+    if (this.#abort !== undefined && this.#ports.signal.aborted) return this.#endAsInterrupted();
     const known = error instanceof InvariantViolation;
     const node = known ? String(error.context['node'] ?? '') : '';
     const unavailable = error instanceof Error && (error as { kind?: unknown }).kind === 'unavailable';
     const words = known || unavailable ? error.message : `${describeThrown(error)}${locateThrown(error)}`;
-    this.#finding(unavailable ? 'invalid' : 'crash', words, node);
+    this.#addFinding(unavailable ? 'invalid' : 'crash', words, node);
     return { complete: false, because: 'it crashed' };
   }
 
-  #done(why: EndReason): { complete: boolean; because: string } {
+  #endAsDone(why: EndReason): { complete: boolean; because: string } {
     const unfinished = this.#world.unfinished();
     if (why !== 'concluded' && unfinished.length > 0) {
       const message = `${unfinished.join(', ')} had not finished when ${this.#wordsOf(why)}`;
       const waits = this.#world.waits();
       const lines = [message, ...listAwaited(waits), ...waitingWords(waits, unfinished)];
-      this.#finding('stalled', lines.join('\n'), unfinished[0]!);
+      this.#addFinding('stalled', lines.join('\n'), unfinished[0]!);
     }
     return { complete: true, because: this.#wordsOf(why) };
   }
@@ -459,7 +462,7 @@ class RunningScenario {
     return `nothing new had happened for ${writeQuantity(stalledAfterUs, dimensions.duration)} (limits.stalledAfter), since ${since} s`;
   }
 
-  #progress(): void {
+  #reportProgress(): void {
     const { inputs } = this.#world.counters;
     const judged = this.#judged.progress();
     const wallSeconds = this.#ports.wallSeconds() - this.#began;
@@ -472,7 +475,7 @@ class RunningScenario {
 function asAborted(execution: Execution, abort: Abort, earlier: Finding[]): Execution {
   const { virtualUs: at, lastEvent: event = 0, summary } = execution;
 
-  // A hunt shows only the message.
+  // A hunt shows only the abort's message, so the message names the first earlier violation.
   const remark = earlier[0] === undefined ? '' : `. Before that, the run violated "${earlier[0].property}"`;
   const message = abort.message + remark;
   return {
@@ -529,7 +532,10 @@ function namesOf([first, ...others]: readonly NodeId[]): string {
   return `${first} and ${others.length} ${others.length === 1 ? 'other' : 'others'}`;
 }
 
-/** Collections become rarer as a world grows, so that their cost for each blob stays the same. */
+/**
+ * How many bytes of blobs may be written before the unused ones are collected. A collection visits every node, so a
+ * larger world collects more rarely, which keeps the cost for each blob the same.
+ */
 function bytesBeforeCollectionOf({ nodes }: ResolvedScenario): number {
   const count = Object.values(nodes).flat().length;
   return Math.max(limits.blobBytesBeforeCollection, count * limits.blobBytesBeforeCollectionPerNode);

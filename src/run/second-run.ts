@@ -35,7 +35,7 @@ export async function findingOfSecondRun(
   folder: string,
   { signal, stepper = 'compiled', files }: Pick<RunOptions, 'signal' | 'stepper'> & Partial<Pick<RunOptions, 'files'>>,
 ): Promise<Finding | undefined> {
-  if (signal.aborted) return interrupted();
+  if (signal.aborted) return interruptedFinding();
   const place = temporaryPlace('twice');
   try {
     const second = join(place.path, 'run');
@@ -62,7 +62,7 @@ export async function findingOfSecondRun(
       return finding('aborted', `in the second run, ${verdict.findings[0]!.message}`);
     }
     // A terminal's Ctrl-C may end the second process before this one has handled the signal.
-    if (signal.aborted || (typeof verdict !== 'string' && verdict.partial === true)) return interrupted();
+    if (signal.aborted || (typeof verdict !== 'string' && verdict.partial === true)) return interruptedFinding();
     if (typeof verdict === 'string') return finding('nondeterministic', `the second run gave no verdict: ${verdict}`);
     const refused = verdict.findings.find((one) => one.class === 'invalid');
     if (refused !== undefined) {
@@ -81,7 +81,7 @@ function finding(verdict: Finding['class'], message: string): Finding {
   return { class: verdict, property: '', at: 0, node: '', event: 0, message, facts: [] };
 }
 
-function interrupted(): Finding {
+function interruptedFinding(): Finding {
   return finding('interrupted', 'the second run was interrupted before its end, so nothing was compared');
 }
 

@@ -267,7 +267,7 @@ function createNode(
 ): SimNode {
   // The nodes of one machine draw the same clock.
   const firstOnMachine = ways?.firstOf(specification.id) ?? specification.id;
-  const clock = drawnClock(dependencies.chance.standing(`${firstOnMachine} clock`), environment.clock);
+  const clock = drawnClock(dependencies.chance.fixedKey(`${firstOnMachine} clock`), environment.clock);
   const disk = makeDisk(environment.disk, hasVault(specification), specification.role.fileDamage);
   return new SimNode(specification, index, clock, disk, dependencies);
 }

@@ -3,7 +3,7 @@
  *
  * The simulator has no stream of random numbers. Each draw is a hash of a key that names its subject, such as one save
  * of one node, so removing an event changes no unrelated draw. A reseed changes the root of all later keys, except for
- * the *standing* ones, which describe what stays the same for a whole run.
+ * the *fixed* ones, which describe what stays the same for a whole run.
  */
 import type { Value } from '../kernel/codec.ts';
 import {
@@ -24,7 +24,7 @@ export class Chance {
   #salt: number;
   readonly #firstSalt: number;
   #root: DrawKey;
-  readonly #standingRoot: DrawKey;
+  readonly #fixedRoot: DrawKey;
   #buggify: BuggifyRun | undefined;
 
   /** `buggify` is the share of buggify points that are enabled; none by default. */
@@ -33,7 +33,7 @@ export class Chance {
     this.#salt = salt;
     this.#firstSalt = salt;
     this.#root = seedKey(seed, salt);
-    this.#standingRoot = this.#root;
+    this.#fixedRoot = this.#root;
     this.#buggify = buggify === undefined ? undefined : buggifyRunFrom(this.#root, buggify);
   }
 
@@ -44,13 +44,13 @@ export class Chance {
   }
 
   /** The root of the draws that stay the same for the whole run. */
-  get standingRoot(): DrawKey {
-    return this.#standingRoot;
+  get fixedRoot(): DrawKey {
+    return this.#fixedRoot;
   }
 
   /** The key of something that stays the same for the whole run, also after a reseed: a device, a region. */
-  standing(name: string): DrawKey {
-    return childKey(this.#standingRoot, name);
+  fixedKey(name: string): DrawKey {
+    return childKey(this.#fixedRoot, name);
   }
 
   get root(): DrawKey {

@@ -173,7 +173,10 @@ export class SimWorld implements WorldListener {
     return job === undefined || job.answer() !== undefined ? undefined : job;
   }
 
-  /** An attacker that has yet to start hears it then. Otherwise it would lack the first updates of earlier nodes. */
+  /**
+   * Gives an attacker what it has overheard. If the attacker has not started yet, this is put off until just after its
+   * start. Otherwise it would miss the first updates of the nodes that started before it.
+   */
   #tellOverheard(overheard: Extract<SimEvent, { kind: 'overheard' }>, key: DrawKey): void {
     const { nodes, intake, timeline } = this.#parts;
     const node = requireNode(nodes, overheard.node);

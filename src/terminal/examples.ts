@@ -14,14 +14,14 @@ export function examples(first: Example, second: Example): string {
 }
 
 function linesOf([purpose, command]: Example): string[] {
-  const comment = filled(purpose.split(' '), helpColumns - '  # '.length);
+  const comment = fillLines(purpose.split(' '), helpColumns - '  # '.length);
   // The shells of Windows share no sign that continues a line.
-  const parts = isWindows() ? [command] : filled(command.match(shellPart) ?? [], helpColumns - '     \\'.length);
+  const parts = isWindows() ? [command] : fillLines(command.match(shellPart) ?? [], helpColumns - '     \\'.length);
   return [...comment.map((line) => `  # ${line}`), `  ${parts.join(' \\\n    ')}`];
 }
 
 /** Joins words into lines of at most `columns`. */
-function filled(words: readonly string[], columns: number): string[] {
+function fillLines(words: readonly string[], columns: number): string[] {
   const lines: string[] = [];
   for (const word of words) {
     const fits = lines.length > 0 && `${lines.at(-1)} ${word}`.length <= columns;

@@ -114,7 +114,7 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
  * may be a file's name or a scenario's `name`, and is looked up first in the working folder and then among the shipped
  * scenarios. Throws `CommandRefused` for an ambiguous name, and for an unknown name unless `mayBeRun`.
  */
-export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
+export async function scenarioFile(argument: string, { mayBeRun = false } = {}): Promise<string> {
   const isPath =
     !/^(?!\.)[\w.\P{ASCII}-]{1,201}$/u.test(argument) || /\.(?:ya?ml|json|project|[cm]?[jt]s)$/u.test(argument);
   if (isPath) return (await projectFileIn(argument)) ?? followRunLink(orShippedExample(argument));

@@ -281,7 +281,7 @@ export class ActorHarness {
   #takeSave(key: string | undefined): SaveCommand {
     const hasKey = (save: SaveCommand): boolean =>
       save.key === key || listRecordChanges(save).some(([name]) => name === key);
-    return taken(this.#asked.saves, (save) => key === undefined || hasKey(save), 'save');
+    return takeMatching(this.#asked.saves, (save) => key === undefined || hasKey(save), 'save');
   }
 
   /** The oldest waiting save, or the oldest of a key, has failed. */
@@ -298,7 +298,7 @@ export class ActorHarness {
   /** The oldest waiting task of a name has returned a result. */
   computed(task: string, result: Value | bigint | object): this {
     this.#script.add('computed', task, result);
-    const { key } = taken(this.#asked.tasks, (one) => one.task === task, `task ${task}`);
+    const { key } = takeMatching(this.#asked.tasks, (one) => one.task === task, `task ${task}`);
     this.#give({ type: 'computed', task, key, result: toPlain(result) }, `computed ${task} ${key}`);
     return this;
   }
@@ -306,7 +306,7 @@ export class ActorHarness {
   /** The oldest waiting task of a name has failed. */
   computeFailed(task: string, reason: string): this {
     this.#script.add('computeFailed', task, reason);
-    const { key } = taken(this.#asked.tasks, (one) => one.task === task, `task ${task}`);
+    const { key } = takeMatching(this.#asked.tasks, (one) => one.task === task, `task ${task}`);
     this.#give({ type: 'computeFailed', task, key, reason }, `computeFailed ${task} ${key}`);
     return this;
   }
@@ -423,7 +423,7 @@ export class ActorHarness {
 }
 
 /** Removes the first matching item from a list and returns it. */
-function taken<T>(list: T[], fits: (item: T) => boolean, what: string): T {
+function takeMatching<T>(list: T[], fits: (item: T) => boolean, what: string): T {
   const index = list.findIndex(fits);
   assert(index >= 0, () => `no ${what} waits for an answer`);
   return list.splice(index, 1)[0]!;

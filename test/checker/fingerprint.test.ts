@@ -151,7 +151,7 @@ describe('fingerprints', () => {
       properties: [],
       actionText: () => '',
     };
-    const fingerprints = new Fingerprints(model, false);
+    const fingerprints = new Fingerprints(model);
     const of = (state: object, tag?: number): string => {
       fingerprints.take(state, tag);
       return `${fingerprints.high} ${fingerprints.low}`;

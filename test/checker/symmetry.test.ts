@@ -63,7 +63,7 @@ describe('canonical words', () => {
     const model = pointerModel(symmetry);
     const renamings = new Renamings(5);
     const text = (state: Pointers): string => {
-      const fingerprints = new Fingerprints(model, true);
+      const fingerprints = new Fingerprints(model, { withSymmetry: true });
       fingerprints.take(state);
       return [...fingerprints.words.words.subarray(0, fingerprints.words.length)].join(' ');
     };

@@ -33,7 +33,7 @@ const growths = {
     destinations.drawKeyOf(destinations.of('worker-01', 'Hello'), { text: 'round=1', number: 1 }, 0);
   }),
   'declared keys': growth((number) => void destinations.of('worker-01', 'Hello').nextOfNumber(number)),
-  'what stands': growth((number) => chance.standing(`worker-${number} device`)),
+  'what stands': growth((number) => chance.fixedKey(`worker-${number} device`)),
   'saves, tasks and links': growth((number) => chance.ofNode('worker-00', number, `save model-${number}`, 0)),
   'a map that keeps them': growth((number) => void kept.set(`worker-${number} device`, { number })),
 };

@@ -128,27 +128,27 @@ function take(step: GossiperStep, { from, message }: EventOf<'RumourPassed', Gos
   const { heard } = step.state;
   const count = heardOf(heard, teller);
   if (number <= count) return;
-  if (number > count + 1) return sendCounts(step, from, true);
+  if (number > count + 1) return sendCounts(step, from, { back: true });
   step.set({ heard: withHeard(heard, teller, [text]) });
   step.observe('rumour-heard', { teller, number, by: 'passing' });
   passOn(step, message);
 }
 
-function sendCounts(step: GossiperStep, to: NodeId, back: boolean): void {
+function sendCounts(step: GossiperStep, to: NodeId, { back }: { readonly back: boolean }): void {
   step.send(to, { kind: 'HeardCompared', heard: countsOf(step.state.heard), back });
 }
 
 function compare(step: GossiperStep): void {
   const { neighbours } = step.state;
   if (neighbours.length === 0) return;
-  sendCounts(step, neighbours[choose(step.dice, 'compare with', neighbours.length)]!, false);
+  sendCounts(step, neighbours[choose(step.dice, 'compare with', neighbours.length)]!, { back: false });
 }
 
 /** Handles a peer's counts: sends the rumours that the peer lacks, and requests the rumours that this node lacks. */
 function answer(step: GossiperStep, { from, message }: EventOf<'HeardCompared', GossipMessage>): void {
   const { heard } = step.state;
   for (const missing of missingThere(heard, message.heard)) step.send(from, { kind: 'RumoursRepeated', ...missing });
-  if (!message.back && lacksSome(heard, message.heard)) sendCounts(step, from, true);
+  if (!message.back && lacksSome(heard, message.heard)) sendCounts(step, from, { back: true });
 }
 
 /** Handles resent rumours, skipping any that have arrived from other nodes meanwhile. */

@@ -13,7 +13,7 @@ type Memory = { readonly mark: number; readonly width: number; readonly vocabula
 /** Undefined leaves the result as it is. */
 type Forgery = (honest: Payload, memory: Memory, dice: Dice) => Partial<Payload> | undefined;
 
-function forging(name: string, about: string, forge: Forgery): AdversaryDefinition {
+function defineForger(name: string, about: string, forge: Forgery): AdversaryDefinition {
   return defineAdversary<Memory>({
     name,
     about,
@@ -58,24 +58,24 @@ const negateNumbers: Forgery = (honest, memory, dice) =>
 const rareOdds = 12;
 
 export const inferenceAdversaries: readonly AdversaryDefinition[] = [
-  forging(
+  defineForger(
     'false-activations',
     'Negates and scales the activations of every step. With the head, it gives other tokens.',
     negateNumbers,
   ),
-  forging(
+  defineForger(
     'rare-false-activations',
     `Does as false-activations does, in one of ${rareOdds} steps.`,
     (honest, memory, dice) => (choose(dice, 'forge', rareOdds) === 0 ? negateNumbers(honest, memory, dice) : undefined),
   ),
-  forging(
+  defineForger(
     'subtle-false-activations',
     'Changes the last bit of one activation in every step.',
     (honest, { mark, width }) =>
       withNumbers(honest, ({ buffer }) => void (new Uint32Array(buffer)[mark % width]! ^= 1)),
   ),
-  forging('false-token', 'Gives other tokens than its head drew.', otherTokens),
-  forging(
+  defineForger('false-token', 'Gives other tokens than its head drew.', otherTokens),
+  defineForger(
     'malformed-activations',
     'Answers with NaN, or with too little.',
     (honest, _, dice) =>
@@ -84,7 +84,7 @@ export const inferenceAdversaries: readonly AdversaryDefinition[] = [
         activations: honest.activations.length === 0 ? [new Uint8Array(4)] : honest.activations.slice(1),
       },
   ),
-  forging(
+  defineForger(
     'colluding-servers',
     'Does as false-activations does, but all wrapped servers give the same false results.',
     (honest, memory, dice) => negateNumbers(honest, { ...memory, mark: 1 }, dice),

@@ -1,6 +1,7 @@
 /**
  * Embeds placement, which decides which server holds which layers (protocols/inference/placement), in the client and in
- * the server.
+ * the server. A client has only a `Watch`: its view of which servers are alive, and what they offer. A server's
+ * `Placement` adds the choice of its own layers.
  */
 import type { Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -57,6 +58,7 @@ export function startServerPlacement(input: StartInput): Placement {
     devicePolicy,
     hasAllWeights: holders.includes(input.self),
     cacheTokens,
+    // Clients that verify results need a second holder of each layer.
     needsTwo: verifyEvery !== null,
   });
 }
@@ -66,7 +68,11 @@ export function whyServerUnfit(config: StartInput['config'], self: NodeId, memor
   return settingsProblem(options, costs, self, memoryBytes);
 }
 
-function partOf<State extends Watch, Input extends PlacementInput>(
+/**
+ * Makes a part of a role from `advance`, a pure step function of placement. The part passes it the messages of `kinds`,
+ * the host's `events`, and the input `beat` at the start and whenever the state's `beatAt` has come.
+ */
+function createPlacementPart<State extends Watch, Input extends PlacementInput>(
   advance: (state: State, input: Input | WatchInput, now: Micros) => Stepped<State>,
   kinds: readonly string[],
   events: readonly Input['type'][],
@@ -91,9 +97,13 @@ function partOf<State extends Watch, Input extends PlacementInput>(
   };
 }
 
-export const clientPlacement = partOf<Watch, WatchInput>(stepWatch, ['LayersOffered'], ['linkUp', 'linkDown']);
+export const clientPlacement = createPlacementPart<Watch, WatchInput>(
+  stepWatch,
+  ['LayersOffered'],
+  ['linkUp', 'linkDown'],
+);
 
-export const serverPlacement = partOf<Placement, PlacementInput>(
+export const serverPlacement = createPlacementPart<Placement, PlacementInput>(
   stepPlacement,
   placementMessages.map(({ kind }) => kind),
   ['linkUp', 'linkDown', 'deviceRead', 'computed', 'computeFailed'],

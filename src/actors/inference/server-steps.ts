@@ -1,6 +1,10 @@
 /**
- * How a server computes steps. Those that arrive during one batch form the next, so requests join and leave between
- * tokens (continuous batching: G.-I. Yu et al., "Orca", OSDI 2022).
+ * How a server computes layer steps. Those that arrive during one batch form the next, so requests join and leave
+ * between tokens (continuous batching: G.-I. Yu et al., "Orca", OSDI 2022).
+ *
+ * Three things are called a step. A `LayerStep` (`layerStep`, `job.step`) is a client's request to pass some tokens
+ * through the layers `from` to `to`. The field `step` of a message or session is the number of such a request. The
+ * parameter `step` is the actor's own step, as in every role (kernel/step.ts).
  */
 import type { EventOf } from '../../authoring/actors/step-actions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -26,12 +30,12 @@ const batchKey = ({ batches }: Server): string => `batch ${batches}`;
 const sessionOf = ({ sessions }: Server, client: NodeId, id: string): Session | undefined =>
   sessions.find((session) => session.id === id && session.client === client);
 
-function keep(step: ServerStep, session: Session): void {
+function putSession(step: ServerStep, session: Session): void {
   const others = step.state.sessions.filter(({ client, id }) => id !== session.id || client !== session.client);
   step.set({ sessions: [...others, session] });
 }
 
-function close(step: ServerStep, isClosed: (session: Session) => boolean): void {
+function closeSessions(step: ServerStep, isClosed: (session: Session) => boolean): void {
   const { state } = step;
   step.set({ sessions: state.sessions.filter((session) => !isClosed(session)) });
   step.set({ queue: state.queue.filter((job) => sessionOf(state, job.client, job.step.session) !== undefined) });
@@ -39,12 +43,12 @@ function close(step: ServerStep, isClosed: (session: Session) => boolean): void 
 
 /** A refusal ends the session. */
 function refuse(step: ServerStep, client: NodeId, { session, step: number }: LayerStep, reason: RefusalReason): void {
-  close(step, (each) => each.client === client && each.id === session);
+  closeSessions(step, (each) => each.client === client && each.id === session);
   step.send(client, { kind: 'LayerStepRefused', session, step: number, reason });
   step.reject(reason, { client });
 }
 
-function isHeld({ placement }: Server, { from, to }: LayerStep): boolean {
+function holdsLayers({ placement }: Server, { from, to }: LayerStep): boolean {
   const span = servedSpan(placement);
   return span !== null && span.from <= from && to <= span.to;
 }
@@ -67,26 +71,28 @@ function reasonToRefuse(
 ): RefusalReason | null {
   const { digest, shape } = server.options.manifest;
   if (layerStep.model !== digest) return 'otherModel';
-  if (!isHeld(server, layerStep)) return 'notHeld';
+  if (!holdsLayers(server, layerStep)) return 'notHeld';
   if (session === undefined && layerStep.position > 0) return 'unknownSession';
-  const mostDrawn = layerStep.to === layerCount(shape) ? count : 0;
+  // Only the last layer can draw tokens, and it draws at most one after each new position.
+  const drawsMax = layerStep.to === layerCount(shape) ? count : 0;
   const fits = count > 0 && count <= stepTokensOf(shape) && layerStep.position + count <= shape.contextTokens;
-  const isSound = fits && layerStep.from < layerStep.to && (layerStep.draw?.last ?? 0) <= mostDrawn;
+  const isSound = fits && layerStep.from < layerStep.to && (layerStep.draw?.last ?? 0) <= drawsMax;
   if (!isSound || (session !== undefined && (session.from !== layerStep.from || session.to !== layerStep.to))) {
     return 'badStep';
   }
   return hasRoom(server, client, layerStep, layerStep.position + count) ? null : 'full';
 }
 
-function takeStep(
+function takeLayerStep(
   step: ServerStep,
   { from: client, message: layerStep }: EventOf<'LayerStep', InferenceMessage>,
 ): void {
   const { state } = step;
   const session = sessionOf(state, client, layerStep.session);
+  // A repeated or late request is not computed again. It only shows that the client is still there.
   if (session !== undefined && layerStep.step <= session.step) {
     if (layerStep.step === session.step && session.result !== null) step.send(client, session.result);
-    return keep(step, { ...session, heardAt: step.mono });
+    return putSession(step, { ...session, heardAt: step.mono });
   }
   const count = positionsIn(state.options.manifest.shape, layerStep, layerStep.from === 0) ?? 0;
   const job = { client, step: layerStep, count };
@@ -94,7 +100,7 @@ function takeStep(
   if (reason !== null) return refuse(step, client, layerStep, reason);
   const { session: id, from, to, position } = layerStep;
   const past = session?.past ?? null;
-  keep(step, {
+  putSession(step, {
     client,
     id,
     from,
@@ -125,7 +131,7 @@ function beginBatch(step: ServerStep): void {
   const { state } = step;
   if (state.batch.length > 0) return;
   for (const { client, step: layerStep } of state.queue) {
-    if (!isHeld(state, layerStep)) refuse(step, client, layerStep, 'notHeld');
+    if (!holdsLayers(state, layerStep)) refuse(step, client, layerStep, 'notHeld');
   }
   if (state.queue.length === 0) return;
   const { from, to } = state.queue[0]!.step;
@@ -143,7 +149,7 @@ function beginBatch(step: ServerStep): void {
   if (requests.length > 1) step.observe('inference-batch', { from, to, steps: requests.length, tokens });
 }
 
-function answerStep(
+function answerLayerStep(
   step: ServerStep,
   { client, step: layerStep, count }: Job,
   session: Session,
@@ -157,7 +163,7 @@ function answerStep(
     tokens,
     activations: activations as Chunks,
   };
-  keep(step, { ...session, past, result, heardAt: step.mono });
+  putSession(step, { ...session, past, result, heardAt: step.mono });
   step.send(client, result);
   chargeStep(step, client, layerStep, count, result);
 }
@@ -173,7 +179,7 @@ function endBatch(step: ServerStep, key: string, steps: ForwardResult['steps'] |
     if (session?.step !== job.step.step) continue;
     if (result === undefined || 'refused' in result) {
       refuse(step, job.client, job.step, result === undefined ? 'failed' : 'badStep');
-    } else answerStep(step, job, session, result);
+    } else answerLayerStep(step, job, session, result);
   }
   // Clients take turns, so that one with many sessions delays the others by one batch.
   const wasFirst = ({ client }: Job): boolean => client === state.batch[0]?.client;
@@ -183,15 +189,15 @@ function endBatch(step: ServerStep, key: string, steps: ForwardResult['steps'] |
 function expire(step: ServerStep): void {
   const isSilent = ({ heardAt }: Session): boolean => heardAt + step.state.options.sessionTimeout <= step.mono;
   for (const { client } of step.state.sessions.filter(isSilent)) step.observe('inference-session-expired', { client });
-  close(step, isSilent);
+  closeSessions(step, isSilent);
 }
 
 export const serverSteps: InferencePart<Server, InferenceMessage> = {
   on: {
-    LayerStep: takeStep,
+    LayerStep: takeLayerStep,
     LayerSessionClosed: (step, { from, message }) =>
-      close(step, ({ client, id }) => client === from && id === message.session),
-    linkDown: (step, { peer }) => close(step, ({ client }) => client === peer),
+      closeSessions(step, ({ client, id }) => client === from && id === message.session),
+    linkDown: (step, { peer }) => closeSessions(step, ({ client }) => client === peer),
     computed: (step, { key, result }) => endBatch(step, key, (result as ForwardResult | null)?.steps ?? null),
     computeFailed: (step, { key }) => endBatch(step, key, null),
   },

@@ -2,13 +2,15 @@
 import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 import { tableOf } from '../../kernel/text/table.ts';
 
-const rounded = (value: number, scale: 10 | 10_000): number => Math.round(value * scale) / scale;
+const roundToScale = (value: number, scale: 10 | 10_000): number => Math.round(value * scale) / scale;
 
 function withCompressionTables(reader: ReportReader): ReportReader {
   const total = { method: '', updates: 0, bytes: 0, 'uncompressed bytes': 0, accuracy: null as number | null };
   const refused = new Map<string, { worker: string; updates: number; 'last round': number; 'last reason': string }>();
   const count = ({ kind, data }: SeenObservation): void => {
-    if (kind === 'round-evaluated' && 'accuracy' in data) total.accuracy = rounded(Number(data['accuracy']), 10_000);
+    if (kind === 'round-evaluated' && 'accuracy' in data) {
+      total.accuracy = roundToScale(Number(data['accuracy']), 10_000);
+    }
     if (kind === 'update-compressed') {
       total.method = String(data['method']);
       total.updates += 1;
@@ -22,7 +24,7 @@ function withCompressionTables(reader: ReportReader): ReportReader {
     }
   };
   const rows = () =>
-    total.bytes === 0 ? [] : [{ ...total, 'times fewer': rounded(total['uncompressed bytes'] / total.bytes, 10) }];
+    total.bytes === 0 ? [] : [{ ...total, 'times fewer': roundToScale(total['uncompressed bytes'] / total.bytes, 10) }];
   return {
     observation(observation) {
       count(observation);

@@ -22,7 +22,7 @@ import { offeredCards, requestSync } from './sync.ts';
 /** With the regular requests, this stays within a link's rate of syncs. */
 export const askEveryUs = 2_000_000;
 
-function known(card: Card): KnownCard {
+function toKnownCard(card: Card): KnownCard {
   const id = packetId(card.packet);
   return { ...card, id, key: filterKey(id) };
 }
@@ -39,7 +39,7 @@ export function takeBegun(step: PhoneStep, answer: Answer): void {
     return makeKeys(step, 'memory');
   }
   const { announce, cards } = answer.results[0] as Begun;
-  step.set({ cards: cards.map(known) });
+  step.set({ cards: cards.map(toKnownCard) });
   takeOwnAnnounce(step, announce);
 }
 
@@ -71,7 +71,7 @@ function replaceOwnCard(step: PhoneStep, card: Card): void {
   const index = cards!.findIndex(({ node }) => node === card.node);
   if (card.packet.timestampMs <= cards![index]!.packet.timestampMs) return step.reject('formerCard');
 
-  step.set({ cards: cards!.with(index, known(card)), hasReplacedCard: true });
+  step.set({ cards: cards!.with(index, toKnownCard(card)), hasReplacedCard: true });
   const isOffered = offeredCards(step).some(({ node }) => node === card.node);
   const receivers = hasReplacedCard === true || !isOffered ? [] : neighbours.map(({ node }) => node);
   transmit(step, receivers, card.packet);
@@ -88,7 +88,7 @@ export function takeCard(step: PhoneStep, { from, packet, isRetry }: VaultReques
   if (typeof result !== 'string') return replaceOwnCard(step, result);
 
   const { cards, neighbours } = step.state;
-  const card = known({ node: result, packet });
+  const card = toKnownCard({ node: result, packet });
   step.set({ cards: [...cards!.filter(({ node }) => node !== card.node), card] });
   const others = neighbours.map(({ node }) => node).filter((node) => node !== from);
   transmit(step, others, packet);

@@ -7,13 +7,15 @@ import type { Member } from '../../protocols/peers/chat/messages.ts';
 import type { ChatOptions } from '../../protocols/peers/chat/options.ts';
 import type { PartNode, PeerName } from './part.ts';
 
-/** A member owes an answer. */
+/** The wait for an answer that a member owes. It began at `since`, and has had `attempt` retries. The next is `due`. */
 export type Wait = { readonly since: Micros; readonly due: Micros; readonly attempt: number };
 
-/** `waits` has a place for each member. A closed chat `expires`. */
-export type Tracked = {
+/** The members and timers of one chat. */
+export type TrackedChat = {
   readonly members: readonly (Member & { readonly fingerprint: string })[];
+  /** One entry for each of `members`, in their order. Null if that member owes no answer. */
   readonly waits: readonly (Wait | null)[];
+  /** When a closed chat is to be erased from the vault. Null until the chat is closed. */
   readonly expires: Micros | null;
 };
 
@@ -26,7 +28,7 @@ export type Workload = {
 
 export type ChatState = {
   readonly options: ChatOptions;
-  readonly chats: Readonly<Record<string, Tracked>>;
+  readonly chats: Readonly<Record<string, TrackedChat>>;
   readonly workload: Workload | null;
 };
 

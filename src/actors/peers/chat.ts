@@ -26,7 +26,7 @@ import { founder, type Effect } from '../../protocols/peers/chat/store.ts';
 import { fingerprintOf, idOf } from '../../protocols/peers/handshake/identity.ts';
 import { onlyIntroduced, sharedAddress } from '../../protocols/peers/sessions/contacts.ts';
 import { chatClose, chatReceive, chatSend, chatStart } from './chat-operations.ts';
-import type { ChatNode, ChatState, Tracked, Wait } from './chat-state.ts';
+import type { ChatNode, ChatState, TrackedChat, Wait } from './chat-state.ts';
 import { onOutcome, planTurn, startWorkload, wakeWorkload, workloadOf } from './chat-workload.ts';
 import { definePart, type Part, type PeerName } from './part.ts';
 
@@ -45,7 +45,7 @@ const laterEntries = "a later version of Orrery wrote this node's chats: upgrade
 
 const nameOf = (node: ChatNode, { key }: Member): PeerName => node.contactByKey(key)?.name ?? idOf(fromHex(key));
 
-function track(node: ChatNode, chat: string, tracked: Tracked | undefined): void {
+function track(node: ChatNode, chat: string, tracked: TrackedChat | undefined): void {
   const chats = { ...node.state.chats };
   if (tracked === undefined) delete chats[chat];
   else chats[chat] = tracked;
@@ -58,14 +58,14 @@ function waitOf(node: ChatNode, since: number, attempt: number): Wait {
   return { since, due, attempt };
 }
 
-function lingering(node: ChatNode, tracked: Tracked): Tracked {
+function scheduleExpiry(node: ChatNode, tracked: TrackedChat): TrackedChat {
   const expires = node.now + node.state.options.linger;
   node.wakeAt(expires);
   return { ...tracked, expires };
 }
 
 /** The effects that concern a chat's members or timers. */
-function affect(node: ChatNode, chat: string, tracked: Tracked, effect: Effect): Tracked {
+function affect(node: ChatNode, chat: string, tracked: TrackedChat, effect: Effect): TrackedChat {
   const { members, waits } = tracked;
   if (effect[0] === 'send') {
     const contact = node.contactByKey(members[effect[1]]!.key);
@@ -81,11 +81,11 @@ function affect(node: ChatNode, chat: string, tracked: Tracked, effect: Effect):
   } else if (effect[0] === 'settle' || (effect[0] === 'await' && waits[effect[1]] === null)) {
     return { ...tracked, waits: waits.with(effect[1], effect[0] === 'settle' ? null : waitOf(node, node.now, 0)) };
   }
-  return effect[0] === 'linger' ? lingering(node, tracked) : tracked;
+  return effect[0] === 'linger' ? scheduleExpiry(node, tracked) : tracked;
 }
 
 /** An introduced member stays a contact only while it shares a chat with this node. */
-function dismissMembers(node: ChatNode, { members }: Tracked): void {
+function dismissMembers(node: ChatNode, { members }: TrackedChat): void {
   const remaining = new Set(Object.values(node.state.chats).flatMap((other) => other.members.map(({ key }) => key)));
   for (const { key } of members) if (!remaining.has(key)) node.dismiss(key);
 }
@@ -146,7 +146,7 @@ function vaultRefused(node: ChatNode, [purpose, subject]: Ticket, reason: string
   else node.reject(reason);
 }
 
-function wakeChat(node: ChatNode, chat: string, before: Tracked): void {
+function wakeChat(node: ChatNode, chat: string, before: TrackedChat): void {
   const due: number[] = [];
   const silent: number[] = [];
   const waits = before.waits.map((wait, member) => {
@@ -161,7 +161,7 @@ function wakeChat(node: ChatNode, chat: string, before: Tracked): void {
   }
   if (before.expires === null) return;
   if (before.expires > node.now) return node.wakeAt(before.expires);
-  track(node, chat, lingering(node, { ...before, waits }));
+  track(node, chat, scheduleExpiry(node, { ...before, waits }));
   node.vault(['timer', chat], expire.call({ chat }));
 }
 

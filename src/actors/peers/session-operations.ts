@@ -241,7 +241,7 @@ function disconnect(step: SessionStep, { peer }: { readonly peer?: PeerName }, i
   step.finish(id, { result: { closed: sessions.length } });
 }
 
-const shown = (key: string): ValueMap => ({ key, fingerprint: fingerprintOf(fromHex(key)) });
+const describeKey = (key: string): ValueMap => ({ key, fingerprint: fingerprintOf(fromHex(key)) });
 
 function statusOf(step: SessionStep, { name, key }: Contact): string {
   if (step.current(name) !== undefined) return 'connected';
@@ -258,15 +258,15 @@ function listPeers(step: SessionStep, _: ValueMap, id: string): void {
     const handshake = session === undefined ? null : encryption.handshake;
     return {
       name,
-      ...shown((session ?? contact).key),
+      ...describeKey((session ?? contact).key),
       address,
       status: statusOf(step, contact),
       handshake,
       introduced,
     };
   });
-  const requests = incoming(step, 'waiting').map((one) => ({ ...shown(one.key), address: addressOf(one.link) }));
-  step.finish(id, { result: { ...shown(key), peers, requests, refused } });
+  const requests = incoming(step, 'waiting').map((one) => ({ ...describeKey(one.key), address: addressOf(one.link) }));
+  step.finish(id, { result: { ...describeKey(key), peers, requests, refused } });
 }
 
 function setEncryption(step: SessionStep, input: Partial<Encryption>, id: string): void {

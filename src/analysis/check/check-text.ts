@@ -66,7 +66,7 @@ export function pathLines(path: ToldPath, circleFrom: number | null): readonly s
   const width = String(path.steps.length).length;
   const first = Object.entries(path.first)
     .filter(([, text]) => text !== '')
-    .map(([part, text]) => `${part}: ${shortened(text)}`);
+    .map(([part, text]) => `${part}: ${shortenPart(text)}`);
   const steps = path.steps.flatMap(({ action, changes }, index) => {
     const parts = changes.length === 0 ? ['nothing changes'] : changes.flatMap(changeTexts);
     return stepLines(String(index + 1).padStart(width), `${action}  → `, parts);
@@ -100,17 +100,17 @@ function changeTexts(change: Change): string[] {
     else entered.splice(place, 1);
   }
   const texts = [...left.map((message) => `- ${message}`), ...entered.map((message) => `+ ${message}`)];
-  return texts.length === 0 ? [changeText(change)] : texts.map((text) => `${change.part}: ${shortened(text)}`);
+  return texts.length === 0 ? [changeText(change)] : texts.map((text) => `${change.part}: ${shortenPart(text)}`);
 }
 
 function changeText({ part, before, after }: Change): string {
-  if (before === '') return `${part}: ${shortened(after)}`;
+  if (before === '') return `${part}: ${shortenPart(after)}`;
   return after === ''
-    ? `${part}: gone (was ${shortened(before)})`
-    : `${part}: ${shortened(before)} → ${shortened(after)}`;
+    ? `${part}: gone (was ${shortenPart(before)})`
+    : `${part}: ${shortenPart(before)} → ${shortenPart(after)}`;
 }
 
-function shortened(text: string): string {
+function shortenPart(text: string): string {
   return text.length <= partLettersMax ? text : `${truncated(text, partLettersMax)} …`;
 }
 

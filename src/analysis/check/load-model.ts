@@ -96,7 +96,7 @@ function setValue(
     return [`--set ${set}: the model has no parameter "${name}"; ${hint}`];
   }
   const value = parseValue(parameter, text);
-  if (value === undefined) return [`--set ${set}: ${name} is ${expected(parameter)}`];
+  if (value === undefined) return [`--set ${set}: ${name} is ${describeAllowedValues(parameter)}`];
   values[name] = value;
   return [];
 }
@@ -113,7 +113,7 @@ function parseValue(parameter: Parameter, text: string): number | boolean | stri
   return text === 'true' ? true : text === 'false' ? false : undefined;
 }
 
-function expected(parameter: Parameter): string {
+function describeAllowedValues(parameter: Parameter): string {
   if ('oneOf' in parameter) return `one of ${parameter.oneOf.join(', ')}`;
   if ('min' in parameter) return `a whole number from ${parameter.min} to ${parameter.max}`;
   return typeof parameter.default === 'number' ? 'a number' : 'true or false';

@@ -136,7 +136,7 @@ class Slicer {
   slice(): CausalSlice {
     const { facts, depth } = this.#options;
     for (const fact of facts) this.#keep(fact, 'fact');
-    for (const fact of facts) this.#keepChain(fact, depth, 'chain', true);
+    for (const fact of facts) this.#keepChain(fact, depth, 'chain', { onward: true });
     for (const fact of facts) this.#keepLastWatched(fact);
     // Each pass may add further nodes, whose past the next pass searches.
     for (let keptCount = -1; keptCount !== this.#kept.size;) {
@@ -160,7 +160,7 @@ class Slicer {
   }
 
   /** Keeps `depth` direct causes of a step. With `onward`, the count restarts at each cause that shares a key. */
-  #keepChain(effectSequence: number, depth: number, reason: Reason, onward = false): void {
+  #keepChain(effectSequence: number, depth: number, reason: Reason, { onward = false } = {}): void {
     let step = this.#log.step(effectSequence);
     if (step === undefined) return;
     let remainingDepth = depth;

@@ -55,7 +55,7 @@ export interface Standstill {
   readonly waiting: readonly Waiting[];
 }
 
-interface Standing {
+interface NodeCondition {
   life: Waiting['life'];
   given: { sequence: number; at: Micros; input: Input } | null;
   record: Observation | null;
@@ -75,7 +75,7 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
   readonly #keyFields: ReadonlySet<string>;
   readonly #programs: ReadonlySet<NodeId>;
   readonly #traffic: Traffic | undefined;
-  readonly #nodes = new Map<NodeId, Standing>();
+  readonly #nodes = new Map<NodeId, NodeCondition>();
   /**
    * The last observation of each kind, with its index among all observations: which kinds matter is known only after
    * the run.
@@ -92,35 +92,35 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
     this.#programs = programs;
   }
 
-  #standing(node: NodeId): Standing {
-    let standing = this.#nodes.get(node);
-    if (standing === undefined) {
+  #conditionOf(node: NodeId): NodeCondition {
+    let condition = this.#nodes.get(node);
+    if (condition === undefined) {
       this.#nodes.set(
         node,
-        (standing = { life: 'up', given: null, record: null, timers: new Map(), computed: new Set() }),
+        (condition = { life: 'up', given: null, record: null, timers: new Map(), computed: new Set() }),
       );
     }
-    return standing;
+    return condition;
   }
 
   input(sequence: number, at: Micros, node: NodeId, input: Input): void {
-    const standing = this.#standing(node);
+    const condition = this.#conditionOf(node);
     const { type } = input.event;
     if (type === 'start') {
-      standing.life = 'up';
-      standing.timers.clear();
-      standing.computed.clear();
+      condition.life = 'up';
+      condition.timers.clear();
+      condition.computed.clear();
     }
-    standing.given = { sequence, at, input };
+    condition.given = { sequence, at, input };
     if ('message' in input.event) return;
     const fired = computedTimerOf(input.event);
-    if (fired !== undefined) return void standing.computed.delete(fired);
-    for (const [id, event] of standing.timers) if (event === type) standing.timers.delete(id);
+    if (fired !== undefined) return void condition.computed.delete(fired);
+    for (const [id, event] of condition.timers) if (event === type) condition.timers.delete(id);
   }
 
   command(_step: number, node: NodeId, command: HostedCommand): void {
     if (command.type !== 'arm' && command.type !== 'cancel') return;
-    const { timers, computed } = this.#standing(node);
+    const { timers, computed } = this.#conditionOf(node);
     if (command.type === 'cancel') {
       timers.delete(command.id);
       computed.delete(command.id);
@@ -129,22 +129,22 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
   }
 
   hit(_at: Micros, node: NodeId, _fault: string, what: string): void {
-    if (what === 'leave') this.#standing(node).life = 'left';
+    if (what === 'leave') this.#conditionOf(node).life = 'left';
   }
 
   observed(observation: Observation): void {
     const { node, kind } = observation;
     if (node === '') return;
-    const standing = this.#standing(node);
+    const condition = this.#conditionOf(node);
     if (kind === 'world-killed' || kind === 'world-left') {
-      if (standing.life !== 'left') standing.life = kind === 'world-left' ? 'finished' : 'down';
-      standing.timers.clear();
-      standing.computed.clear();
+      if (condition.life !== 'left') condition.life = kind === 'world-left' ? 'finished' : 'down';
+      condition.timers.clear();
+      condition.computed.clear();
     }
     this.#observations += 1;
     this.#lastOfKind.set(kind, { observation, place: this.#observations });
     if (kind.startsWith('world-')) return;
-    standing.record = observation;
+    condition.record = observation;
     const known = this.#keys.size;
     if (known < keysMax) addKeyPairs(observation.data, this.#keyFields, this.#keys);
     if (this.#keys.size > known || known === 0) this.#newest = observation;
@@ -174,19 +174,19 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
   }
 
   #waitingNodes(named: readonly NodeId[], progressed: NodeId): NodeId[] {
-    const known = (node: NodeId): boolean => this.#nodes.has(node);
+    const isKnownNode = (node: NodeId): boolean => this.#nodes.has(node);
     const role = parseNodeId(progressed)?.role;
     const peers = [...this.#nodes.keys()].filter((node) => parseNodeId(node)?.role === role).sort(compareNodeIds);
     const down = [...this.#nodes]
       .filter(([, { life }]) => life === 'down' || life === 'left')
       .map(([node]) => node)
       .sort(compareNodeIds);
-    const concerned = [...new Set([...named, progressed, ...down])].filter(known);
+    const concerned = [...new Set([...named, progressed, ...down])].filter(isKnownNode);
     return (concerned.length > 1 ? concerned : [...new Set([...concerned, ...peers])]).slice(0, waitingMax);
   }
 
   #waiting(node: NodeId, troubles: readonly FrameTrouble[]): Waiting {
-    const { life, given, record, timers, computed } = this.#standing(node);
+    const { life, given, record, timers, computed } = this.#conditionOf(node);
     const isProgram = this.#programs.has(node);
     const wordsOf = ({ event }: Input): string =>
       isProgram ? programInputWords(event, this.#traffic) : inputWords(event, this.#keyFields);

@@ -54,23 +54,23 @@ export type FoundSubject =
   | { readonly kind: 'passed'; readonly scenario: string; readonly folder: string; readonly trace: string }
   | { readonly kind: 'refused'; readonly messages: readonly string[] };
 
-const refused = (...messages: readonly string[]): FoundSubject => ({ kind: 'refused', messages });
+const refuse = (...messages: readonly string[]): FoundSubject => ({ kind: 'refused', messages });
 
 /** Finds the run to explain. */
 export async function findSubject(request: SubjectRequest): Promise<FoundSubject> {
   const { path, seed, overrides } = request;
   if (namesSources(path)) return load(request, path, null);
   const found = await stat(path).catch(() => undefined);
-  if (found === undefined) return refused(`orrery: ${path} does not exist`);
+  if (found === undefined) return refuse(`orrery: ${path} does not exist`);
   if (found.isFile()) return load(request, path, null);
   if (seed !== undefined || overrides.length > 0) {
-    return refused('orrery: --seed and --set go with a scenario file; a run folder has its own');
+    return refuse('orrery: --seed and --set go with a scenario file; a run folder has its own');
   }
   try {
     const stored = openRunFolder(path, { sha256: sha256Node });
     stored.close();
     if (stored.verdict.trace === '-') {
-      return refused(`orrery: the run in ${path} has no trace, so there is nothing to run again`);
+      return refuse(`orrery: the run in ${path} has no trace, so there is nothing to run again`);
     }
     if (stored.verdict.verdict !== 'pass') refuseDirectRun(stored.verdict, path, 'explain');
     if (stored.verdict.verdict === 'pass') {
@@ -86,7 +86,7 @@ export async function findSubject(request: SubjectRequest): Promise<FoundSubject
     });
   } catch (error) {
     if (!(error instanceof FolderRefused)) throw error;
-    return refused(`orrery: ${error.message}`);
+    return refuse(`orrery: ${error.message}`);
   }
 }
 
@@ -112,14 +112,14 @@ async function load(
 ): Promise<FoundSubject> {
   const { seed, overrides, systems, dataFolder } = request;
   const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
-  if (loaded.kind === 'refused') return refused(...loaded.problems.map(problemText));
+  if (loaded.kind === 'refused') return refuse(...loaded.problems.map(problemText));
   const { scenario, registry, notes } = loaded;
   if (scenario.world !== 'sim') {
     const advice = scenario.world === 'direct' ? ': add --set world=sim' : '';
-    return refused(`orrery: only simulated runs can be explained; this one ran in "${scenario.world}"${advice}`);
+    return refuse(`orrery: only simulated runs can be explained; this one ran in "${scenario.world}"${advice}`);
   }
   const data = await readDataFiles(scenario, registry, loaded.place, dataFolder, request.opening);
-  if (data.kind === 'refused') return refused(...data.problems.map(problemText));
+  if (data.kind === 'refused') return refuse(...data.problems.map(problemText));
   const roleFiles = Object.values(scenario.roles).map((role) => resolve(dirname(file), role));
   const told = [...notes, ...data.notes];
   return {

@@ -67,11 +67,11 @@ function headLines(explanation: Explanation, { scenario, seed }: WhyNames): stri
     `WHY  ${finding.class} of ${scenario}, seed ${seed}, at ${toSecondsText(finding.at)} s`,
     ...(finding.property === '' ? [] : [`expectation: ${finding.property}`]),
   ];
-  if (story.isNarrated === true) return [...title.map(shortened), ...narratedHeadLines(explanation)];
+  if (story.isNarrated === true) return [...title.map(shortenLine), ...narratedHeadLines(explanation)];
 
   // Later lines list the waiting nodes, which are shown below, or the last output of a process.
   const firstLine = `  ${finding.message.split('\n')[0]!}`;
-  const firstLines = story.programs === undefined ? [firstLine] : folded(firstLine, '    ', false);
+  const firstLines = story.programs === undefined ? [firstLine] : breakLine(firstLine, '    ');
   // The message of a broken law ends with its waiver.
   const isWhole = finding.timeline !== undefined || explanation.contents !== undefined;
   const head = [
@@ -83,7 +83,7 @@ function headLines(explanation: Explanation, { scenario, seed }: WhyNames): stri
     ...wrapped(`${counted(ancestors, 'step')} happened before it${follows}`, '  ', 2),
     ...(story.programs === undefined ? [] : wrapped(programLimits[story.programs], '  ', 2)),
     ...(forgotten === 0 ? [] : [`the first ${forgotten} steps of the run were dropped to limit memory`]),
-  ].map(shortened);
+  ].map(shortenLine);
   const callLegend = explanation.calls === undefined ? '' : ' > a call,';
   const legend = `  time (s)  step, node, input → effects  (* a fact, ! a fault,${callLegend} - never came)`;
   return [...head, legend];
@@ -175,7 +175,7 @@ function momentLines(
   const linesMax = rankOf(reason) <= rankOf('value') ? mainLinesMax : 1;
   const first = `${margin}${node.padEnd(nodeWidth)} ${words}`;
   const whole = effects.length === 0 ? first : `${first} → ${effects.join('; ')}`;
-  if (whole.length <= reportColumnsMax) return [shortened(whole)];
+  if (whole.length <= reportColumnsMax) return [shortenLine(whole)];
   const lines = effects.slice(0, 1).map((effect) => `${indent}→ ${effect}`);
   let isCut = false;
   for (const effect of effects.slice(1)) {
@@ -187,11 +187,13 @@ function momentLines(
   if (isCut && lines.at(-1)!.length <= reportColumnsMax - 2 && !lines.at(-1)!.endsWith('…')) {
     lines.push(`${lines.pop()!} …`);
   }
-  return [first, ...lines].flatMap((line) => folded(line, `${indent}    `, hasPrograms)).map(shortened);
+  return [first, ...lines]
+    .flatMap((line) => breakLine(line, `${indent}    `, { isKeptWhole: hasPrograms }))
+    .map(shortenLine);
 }
 
 /** Breaks a line that is too long into two, between phrases if possible. With `isKeptWhole`, it may take more lines. */
-function folded(line: string, indent: string, isKeptWhole: boolean): string[] {
+function breakLine(line: string, indent: string, { isKeptWhole = false } = {}): string[] {
   if (line.length <= reportColumnsMax) return [line];
   const phrase = Math.max(
     ...[
@@ -210,7 +212,7 @@ function folded(line: string, indent: string, isKeptWhole: boolean): string[] {
 
   // JSON may have no space to part it at.
   const first = end > reportColumnsMax / 2 ? line.slice(0, end) : truncated(line, reportColumnsMax);
-  return [first, ...folded(indent + line.slice(first.length).trimStart(), indent, true)];
+  return [first, ...breakLine(indent + line.slice(first.length).trimStart(), indent, { isKeptWhole: true })];
 }
 
 const waitingLinesMax = 12;
@@ -242,7 +244,7 @@ function waitingLines(waiting: Waiting): string[] {
   return [`${node}${state} ${lastInputWords(waiting)}`, ...waits, ...lost];
 }
 
-function shortened(text: string): string {
+function shortenLine(text: string): string {
   const flat = printable(text);
   return abridged(flat, reportColumnsMax);
 }

@@ -75,7 +75,7 @@ export async function makeWork(
       if (entry.trace === null || !isFailedRun(entry)) return sink.ended(entry);
       inFull.push({
         order: { kind: 'seed', source: scenario, seed, inFull: true },
-        ended: (again) => sink.ended(confirmed(entry, entryOf(scenario, seed, again))),
+        ended: (again) => sink.ended(entryAfterRerun(entry, entryOf(scenario, seed, again))),
       });
     },
   }));
@@ -91,7 +91,7 @@ function figuresOfLost(run: LostRun): MadeRun['figures'] {
 const repeatedFields = ['verdict', 'events', 'virtualUs', 'shape', 'faultHits', 'sometimes'] as const;
 
 /** The entry of a failed run after its full rerun: the rerun's entry, marked nondeterministic if the two differ. */
-function confirmed(first: LedgerEntry, full: LedgerEntry): LedgerEntry {
+function entryAfterRerun(first: LedgerEntry, full: LedgerEntry): LedgerEntry {
   const differing = repeatedFields.filter((field) => !isDeepStrictEqual(first[field], full[field]));
   if (full.shape === abortShape('userFile')) return full;
   // The full rerun is slower and may be lost for that reason alone; the original failure still counts.

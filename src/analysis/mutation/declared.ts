@@ -16,7 +16,7 @@ export function readDeclared(text: string, file: string, mutants: ReadonlySet<st
   let reason: string[] = [];
   let named = false;
   for (const [index, line] of text.split('\n').entries()) {
-    const refused = (message: string): Declared => ({ kind: 'refused', message: `${file}:${index + 1}: ${message}` });
+    const refuse = (message: string): Declared => ({ kind: 'refused', message: `${file}:${index + 1}: ${message}` });
     if (line.trim() === '') {
       reason = [];
     } else if (line.startsWith('#')) {
@@ -25,10 +25,10 @@ export function readDeclared(text: string, file: string, mutants: ReadonlySet<st
     } else {
       const name = line.trim();
       if (reason.length === 0) {
-        return refused('a mutant is declared equivalent without a reason: expected a line with # above it');
+        return refuse('a mutant is declared equivalent without a reason: expected a line with # above it');
       }
-      if (!mutants.has(name)) return refused(`there is no mutant "${name}"`);
-      if (reasons.has(name)) return refused(`the mutant "${name}" is declared twice`);
+      if (!mutants.has(name)) return refuse(`there is no mutant "${name}"`);
+      if (reasons.has(name)) return refuse(`the mutant "${name}" is declared twice`);
       reasons.set(name, reason.join(' '));
       named = true;
     }

@@ -126,7 +126,7 @@ export class MutantHunt {
     const saves = coverage.find((tally) => tally.role === roleTitleOf(role))?.saves ?? [];
     const all = mutantsOf(role, saves);
     const courses = choose(all).map((mutant) => this.#courseOf(mutant));
-    await this.#make(() => this.#nextOf(courses), false);
+    await this.#make(() => this.#nextOf(courses), { watchIntent: false });
     const hunted = signal.aborted ? courses.filter((course) => this.#isOver(course)) : courses;
     return {
       all,
@@ -145,24 +145,27 @@ export class MutantHunt {
   async #asItIs(): Promise<IntentTally> {
     const tally = new IntentTally(this.#options.roles);
     const steps = this.#steps.values();
-    await this.#make(() => {
-      const step = steps.next().value;
-      return step === undefined
-        ? undefined
-        : this.#ordered(step, undefined, (figures) => {
-            const { name } = this.#plan.scenarios[step.scenario]!;
-            if (isFailedRun(figures)) {
-              throw new RoleFailsAlready(`the unmutated role fails ${name} with seed ${step.seed}: ${figures.shape}`);
-            }
-            tally.add(figures.intent);
-            const held = heldIn(figures).map((sometimes) => `${step.scenario} ${sometimes}`);
-            for (const place of held) this.#held.set(place, (this.#held.get(place) ?? 0) + 1);
-            const own = new IntentTally(this.#options.roles);
-            own.add(figures.intent);
-            this.#originals.set(step, { coverage: own.tallies({ isWhole: true }), held });
-            this.#tell([]);
-          });
-    }, true);
+    await this.#make(
+      () => {
+        const step = steps.next().value;
+        return step === undefined
+          ? undefined
+          : this.#ordered(step, undefined, (figures) => {
+              const { name } = this.#plan.scenarios[step.scenario]!;
+              if (isFailedRun(figures)) {
+                throw new RoleFailsAlready(`the unmutated role fails ${name} with seed ${step.seed}: ${figures.shape}`);
+              }
+              tally.add(figures.intent);
+              const held = heldIn(figures).map((sometimes) => `${step.scenario} ${sometimes}`);
+              for (const place of held) this.#held.set(place, (this.#held.get(place) ?? 0) + 1);
+              const own = new IntentTally(this.#options.roles);
+              own.add(figures.intent);
+              this.#originals.set(step, { coverage: own.tallies({ isWhole: true }), held });
+              this.#tell([]);
+            });
+      },
+      { watchIntent: true },
+    );
     return tally;
   }
 
@@ -233,7 +236,7 @@ export class MutantHunt {
     };
   }
 
-  async #make(take: () => OrderedRun | undefined, watchIntent: boolean): Promise<void> {
+  async #make(take: () => OrderedRun | undefined, { watchIntent }: { readonly watchIntent: boolean }): Promise<void> {
     const { dataFolder, jobs, timeMsMax, memoryMebibytes, signal } = this.#options;
     const scenarios = this.#plan.scenarios.map(({ roleFiles, text, file, overrides }) => ({
       roleFiles: roleFiles.map(({ path }) => path),

@@ -149,37 +149,37 @@ export class WorkerProcess<Question extends WorkerMessage, Answer extends Worker
         settle({ lost, wallSeconds: wallSeconds(), ...(code && { abort: createAbort(code, `its process ${lost}`) }) });
       const hung = setTimeout(() => lose(`did not end within ${timeMsMax / 1_000} s`, 'slowRun'), timeMsMax);
       let stopping: NodeJS.Timeout | undefined;
-      const aborted = (): void => {
+      const onAbort = (): void => {
         if (stop === undefined) return settle('aborted');
         child.send(stop, () => {});
         this.#killAtMs ??= performance.now() + stopMsMax;
         stopping = setTimeout(() => settle('aborted'), Math.max(0, this.#killAtMs - performance.now()));
       };
-      const answered = (answer: Answer | AbortedAnswer): void => {
+      const onAnswer = (answer: Answer | AbortedAnswer): void => {
         if ('kind' in answer) return settle(answer);
         settle({ lost: `aborted the run: ${answer.abort.message}`, wallSeconds: wallSeconds(), abort: answer.abort });
       };
-      const exited = (code: number | null, exitSignal: NodeJS.Signals | null): void => {
+      const onExit = (code: number | null, exitSignal: NodeJS.Signals | null): void => {
         // The process's last output may not have been read yet, so its death is reported when stderr has ended.
         finished(child.stderr!, () =>
           lose(this.#deathWords(code, exitSignal), findTroubleBehindDeath(exitSignal, this.#words)),
         );
       };
-      const failed = (error: Error): void => lose(`could not be reached: ${error.message}`, findAbort(error)?.code);
-      child.once('message', answered).once('exit', exited).once('error', failed);
-      if (signal.aborted) aborted();
-      else signal.addEventListener('abort', aborted, { once: true });
+      const onError = (error: Error): void => lose(`could not be reached: ${error.message}`, findAbort(error)?.code);
+      child.once('message', onAnswer).once('exit', onExit).once('error', onError);
+      if (signal.aborted) onAbort();
+      else signal.addEventListener('abort', onAbort, { once: true });
       clean = () => {
         clearTimeout(hung);
         clearTimeout(stopping);
-        signal.removeEventListener('abort', aborted);
-        child.off('message', answered).off('exit', exited).off('error', failed);
+        signal.removeEventListener('abort', onAbort);
+        child.off('message', onAnswer).off('exit', onExit).off('error', onError);
       };
       child.send(question, (error) => {
         // If the process exited after its previous answer, no further `exit` event will come.
         if (error === null) return;
-        if (isOver(child)) exited(child.exitCode, child.signalCode);
-        else failed(error);
+        if (isOver(child)) onExit(child.exitCode, child.signalCode);
+        else onError(error);
       });
     });
     clean();

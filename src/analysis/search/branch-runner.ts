@@ -140,7 +140,7 @@ export class BranchRunner {
     const { schedule, bounds, random, timeoutUs } = context;
     // The first run has no mutations and covers the whole fault window, so that late phases get points too.
     if (this.events === 0) {
-      yield* this.#advance(bounds.untilUs + 4 * timeoutUs, false);
+      yield* this.#advance(bounds.untilUs + 4 * timeoutUs);
       this.#activeUs = Math.min(bounds.untilUs, schedule.nextUs + timeoutUs);
       return;
     }
@@ -149,13 +149,13 @@ export class BranchRunner {
     const mutatorKinds = this.#archive.isAtHazard(path.from) ? tuning.mutatorKindsAtHazard : tuning.mutatorKinds;
     const mutatorKind = path.from === undefined ? 'random' : random.pick(mutatorKinds);
     if (mutatorKind === 'isolate') {
-      yield* this.#advance(schedule.nextUs + random.pick([2, Math.ceil(timeoutUs / 20)]), false);
+      yield* this.#advance(schedule.nextUs + random.pick([2, Math.ceil(timeoutUs / 20)]));
     } else {
       this.#mutator = mutatorKind === 'targeted' ? new TargetedMutator(context) : new RandomMutator(context);
-      yield* this.#advance(this.#mutator.busyUntilUs, false);
+      yield* this.#advance(this.#mutator.busyUntilUs);
       this.#mutator = undefined;
       const recoveredUs = endOfWriteCrashes(context);
-      if (recoveredUs > schedule.nextUs) yield* this.#advance(recoveredUs, false);
+      if (recoveredUs > schedule.nextUs) yield* this.#advance(recoveredUs);
       if (!this.#isAtRareHazard && !random.chance(isolationTuning.chance)) return;
     }
     healAndIsolate(context, this.#coverage.rarestHazard?.holders ?? []);
@@ -168,13 +168,13 @@ export class BranchRunner {
     this.#isSweeping = true;
     this.#recoveryFaults = new RecoveryFaults(context);
     this.#mutator = createSweep(context, this.#activeUs ?? this.#bounds.untilUs);
-    yield* this.#advance(this.#mutator.busyUntilUs, false);
+    yield* this.#advance(this.#mutator.busyUntilUs);
   }
 
   /** Continues the current run without further mutations until its world ends, but for at most `eventsMax` events. */
   *finish(eventsMax: number): Coroutine {
     this.#mutator = undefined;
-    yield* this.#advance(Infinity, false, eventsMax);
+    yield* this.#advance(Infinity, { events: eventsMax });
   }
 
   /** Continues the run until properties have had something to judge, but for at most about five time-outs. */
@@ -183,7 +183,7 @@ export class BranchRunner {
     const timeoutUs = this.#timeoutUs;
     const enough = simulation.observations.length + isolationTuning.observations;
     for (let part = 1; part <= 12; part += 1) {
-      yield* this.#advance(fromUs + Math.ceil(0.4 * part * timeoutUs), false);
+      yield* this.#advance(fromUs + Math.ceil(0.4 * part * timeoutUs));
       if (simulation.observations.length >= enough && simulation.progressUs >= fromUs + timeoutUs) return;
     }
   }
@@ -192,7 +192,7 @@ export class BranchRunner {
   *revisit({ path, atUs }: Point): Coroutine {
     yield* this.#enter(path, Infinity);
     this.#archive.beginRun();
-    yield* this.#advance(atUs + 2, false);
+    yield* this.#advance(atUs + 2);
   }
 
   /**
@@ -220,7 +220,7 @@ export class BranchRunner {
     let checkpoint = this.#checkpoints.get(point);
     if (checkpoint === undefined) {
       const schedule = yield* this.#enter(this.#pathFromWaypoint(point), point.atUs);
-      yield* this.#advance(point.atUs, true);
+      yield* this.#advance(point.atUs, { isReplaying: true });
       const open = new Set(activeMutations(point.path, point.atUs, this.#bounds).map(({ fault }) => fault.id));
       const delayed = schedule.delayed.filter(({ fault }) => open.has(fault));
       checkpoint = {
@@ -257,7 +257,8 @@ export class BranchRunner {
     return { ...path, from, salt: undefined, mutations: [...activeMutations(path, from.atUs, this.#bounds), ...later] };
   }
 
-  *#advance(beforeUs: Micros, isReplaying: boolean, events = eventsPerRunMax): Coroutine {
+  /** Simulates up to a time, for at most `events` further events. A replay has no limit of events. */
+  *#advance(beforeUs: Micros, { isReplaying = false, events = eventsPerRunMax } = {}): Coroutine {
     const { world, scenario } = this.#simulation!;
     const clock = { seed: scenario.seed, nowUs: () => world.now };
     const eventsMax = isReplaying ? Infinity : this.events + events;

@@ -68,12 +68,12 @@ export function corpusText(archive: Archive, head: Pick<Body, 'setting' | 'versi
   /** By path, the time of its last stored point. */
   const neededUs = new Map<Path, number>();
   const paths: Body['paths'][number][] = [];
-  const stored = (point: Point | undefined): StoredPoint => {
+  const storePoint = (point: Point | undefined): StoredPoint => {
     if (point === undefined) return null;
     const { path, atUs } = point;
     if (!indexes.has(path)) {
       const { seed, from, salt, lastNumber } = path;
-      indexes.set(path, paths.push({ seed, from: stored(from), salt, moves: [], lastNumber }) - 1);
+      indexes.set(path, paths.push({ seed, from: storePoint(from), salt, moves: [], lastNumber }) - 1);
     }
     neededUs.set(path, Math.max(atUs, neededUs.get(path) ?? 0));
     return [indexes.get(path)!, atUs];
@@ -83,7 +83,7 @@ export function corpusText(archive: Archive, head: Pick<Body, 'setting' | 'versi
     .toSorted((a, b) => a.runs - b.runs)
     .map(({ family, key, runs, timesChosen, earliest }: Situation) => {
       kept[family] = (kept[family] ?? 0) + (earliest === undefined ? 0 : 1);
-      return [family, key, runs, timesChosen, kept[family] > pointsPerFamilyMax ? null : stored(earliest)] as const;
+      return [family, key, runs, timesChosen, kept[family] > pointsPerFamilyMax ? null : storePoint(earliest)] as const;
     });
 
   // Mutations after a path's last stored point are never replayed. In a sweep, those are most of its mutations.

@@ -22,7 +22,7 @@ export class PartialJudge {
     const all = evaluationOptions(scenario, registry);
     const history = linearizablePhrase(vocabularyOf(registry, Object.keys(scenario.nodes)));
     // Other properties that watch the end of a run check that all work is done, which a stopped run cannot satisfy.
-    const unended = (property: Property): Property =>
+    const withoutEndCheck = (property: Property): Property =>
       property.name === history
         ? property
         : { ...property, watches: property.watches.filter((kind) => kind !== runEndedKind) };
@@ -33,7 +33,7 @@ export class PartialJudge {
       ...expected.map(({ property }) => property),
     ]
       .filter(({ kind }) => kind !== 'eventually')
-      .map(unended);
+      .map(withoutEndCheck);
     // The built-in invariants check the simulator itself at each save, so they are left to the runs that reach the end.
     const invariants = safety.filter(({ name }) => builtInInvariants.every((builtIn) => builtIn.name !== name));
     this.#options = { ...all, invariants, expectations: [], faults: [] };

@@ -413,14 +413,16 @@ export class GuidedSearch {
     const isBare = this.#areBoundsAssumed && this.#counts.runs === 0;
     const asWritten = this.#ladderScenarios.shift() ?? (isBare ? this.#written : undefined);
     const scenario = asWritten ?? this.#bounds.drawnOf(seed);
-    const { execution } = await this.#runWhole(scenario, asWritten !== undefined || !this.#areBoundsAssumed);
+    const { execution } = await this.#runWhole(scenario, {
+      isAsWritten: asWritten !== undefined || !this.#areBoundsAssumed,
+    });
     this.#seedEventsMax = Math.max(this.#seedEventsMax, execution.events);
     this.#counts.addFaults(scenario.faults, (id) => (execution.summary.faultHits[id] ?? 0) > 0);
   }
 
   async #runAimed(scenario: ResolvedScenario): Promise<void> {
     await outsideOfSlice();
-    const { execution } = await this.#runWhole(scenario, false);
+    const { execution } = await this.#runWhole(scenario, { isAsWritten: false });
     this.#counts.addFaults(scenario.faults, (id) => (execution.summary.faultHits[id] ?? 0) > 0);
   }
 
@@ -428,10 +430,10 @@ export class GuidedSearch {
     await outsideOfSlice();
     const scenario = scenarioTo(point, this.#runner.simulationOf(point.path.seed)!.scenario);
     const faults = death === undefined ? scenario.faults : [...scenario.faults, death];
-    return this.#runWhole({ ...scenario, faults }, false);
+    return this.#runWhole({ ...scenario, faults }, { isAsWritten: false });
   }
 
-  async #runWhole(scenario: ResolvedScenario, isAsWritten: boolean): Promise<WholeRun> {
+  async #runWhole(scenario: ResolvedScenario, { isAsWritten }: { readonly isAsWritten: boolean }): Promise<WholeRun> {
     const calmFromUs = this.#areBoundsAssumed ? Infinity : this.#bounds.untilUs;
     const run = await this.#whole.judge(scenario, { isAsWritten, calmFromUs });
     this.#counts.addWholeRun(run);

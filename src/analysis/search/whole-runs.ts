@@ -49,7 +49,16 @@ export function causeOf(finding: Finding): string {
   return `${finding.class} ${finding.property} ${failureShape(maskFinding(finding), []).words}`;
 }
 
-/** Makes the cold runs of one search, and the control runs that tell a bug from an effect of the faults. */
+/**
+ * Makes the cold runs of one search, and the control runs that tell a bug from an effect of the faults.
+ *
+ * For example, a scenario calls `put` and then `get`, and expects the value back. The search draws a crash, and the
+ * `get` returns nothing. That counts as a failure only if all of these hold:
+ * - No drawn fault was active during the `get`.
+ * - The `get` succeeds in every control run, which repeats the calls without the crash. If the `put` got no answer, one
+ *   of them omits it. The `get` fails there too, and so the miss is excused.
+ * - The `get` still fails when it is postponed, so that the system has had time to recover.
+ */
 export class WholeRuns {
   /** The number of inputs that nodes have handled in all these runs. */
   events = 0;
@@ -58,7 +67,10 @@ export class WholeRuns {
   readonly #kinds = new Map<string, PropertyKind>();
   /** The bounds on measures other than `atEnd`, and the properties under `breaks`. */
   readonly #onlyAsWritten = new Set<string>();
-  /** The properties that are judged after the system has settled. They may date a failure back to its cause. */
+  /**
+   * The properties that are judged after the system has settled. Such a finding may carry the time of its cause, so it
+   * counts even if a drawn fault was active at that time.
+   */
   readonly #finalChecks = new Set<string>();
 
   constructor(scenario: ResolvedScenario, trials: TrialRunner, options: TrialOptions) {
@@ -82,8 +94,10 @@ export class WholeRuns {
    */
   async judge(scenario: ResolvedScenario, strictness: Strictness): Promise<WholeRun> {
     const first = await this.#runWithControls(scenario, strictness);
-    const decided = first.failures.filter((finding) => finding.class !== 'bounded' || this.#isOfLiveness(finding));
-    const isLate = decided.length > 0 && decided.every((finding) => this.#isOfLiveness(finding));
+    // `bounded` means that the run ended before the property was decided. Unless that property is one of liveness, the
+    // finding neither asks for more time nor speaks against it.
+    const relevant = first.failures.filter((finding) => finding.class !== 'bounded' || this.#isOfLiveness(finding));
+    const isLate = relevant.length > 0 && relevant.every((finding) => this.#isOfLiveness(finding));
     return isLate ? this.#runWithControls(withMoreTime(first.scenario), { ...strictness, isAsWritten: false }) : first;
   }
 
@@ -99,26 +113,25 @@ export class WholeRuns {
    * counts as a failure.
    */
   async #runWithControls(scenario: ResolvedScenario, strictness: Strictness): Promise<WholeRun> {
-    const run = await this.#run(scenario, strictness, true);
+    const run = await this.#run(scenario, strictness);
     if (strictness.isAsWritten) return run;
-    const keepingCall = (one: LoggedRun, kept?: string): WholeRun => ({
-      ...one,
-      failures: one.failures.filter(({ property }) => property === kept || one.log.callOf(property) === undefined),
-    });
 
     for (const property of new Set(run.failures.map((finding) => finding.property))) {
       const call = run.log.callOf(property);
       if (call === undefined || (await this.#isExcused(run, property))) continue;
+      // A final call, or one after the file's own chaos, has had the time to recover that its author chose.
       if (isFinalCall(call.line) || call.fromUs >= (strictness.calmFromUs ?? Infinity)) {
-        return keepingCall(run, property);
+        return dropMissedCalls(run, { except: property });
       }
 
       // The postponed run lacks the later faults, so it would hide a violation of safety that those faults have caused.
-      if (keepingCall(run).failures.some((finding) => !this.#isOfLiveness(finding))) break;
-      const later = await this.#run(withCallPostponed(scenario, call), strictness, true);
-      if (hasFailed(later, property) && !(await this.#isExcused(later, property))) return keepingCall(later, property);
+      if (dropMissedCalls(run).failures.some((finding) => !this.#isOfLiveness(finding))) break;
+      const later = await this.#run(withCallPostponed(scenario, call), strictness);
+      if (hasFailed(later, property) && !(await this.#isExcused(later, property))) {
+        return dropMissedCalls(later, { except: property });
+      }
     }
-    return keepingCall(run);
+    return dropMissedCalls(run);
   }
 
   /** Whether a call that missed its `expect` was made during a drawn fault, or misses it in a control run too. */
@@ -126,15 +139,16 @@ export class WholeRuns {
     const call = present(log.callOf(property), 'the call that has missed its expectation');
     if (isDisturbed(scenario, call.fromUs, call.toUs)) return true;
     for (const control of controlsOf(scenario, log, call)) {
-      if (hasFailed(await this.#run(control, { isAsWritten: false }, true), property)) return true;
+      if (hasFailed(await this.#run(control, { isAsWritten: false }), property)) return true;
     }
     return false;
   }
 
-  async #run(scenario: ResolvedScenario, { isAsWritten }: Strictness, quick: boolean): Promise<LoggedRun> {
+  /** Makes one run. A `quick` run has only a fingerprint of its trace, where a find needs the full hash. */
+  async #run(scenario: ResolvedScenario, { isAsWritten }: Strictness, { quick = true } = {}): Promise<LoggedRun> {
     const log = new CallLog();
-    const watching = !isAsWritten && hasExpectedCalls(scenario) && { watch: log };
-    const execution = await this.#trials.execute(scenario, { ...this.#options, ...watching, quick });
+    const logOption = !isAsWritten && hasExpectedCalls(scenario) && { watch: log };
+    const execution = await this.#trials.execute(scenario, { ...this.#options, ...logOption, quick });
     this.events += execution.events;
 
     const isHeldTo = (property: string): boolean => isAsWritten || this.holdsUnderAnyFaults(property);
@@ -154,7 +168,8 @@ export class WholeRuns {
   async findOf({ scenario, execution }: WholeRun, cause: string, run: number): Promise<Find> {
     const faults = scenario.faults.filter(({ id, drawn }) => !drawn || execution.summary.faultHits[id] !== 0);
     for (const tried of [{ ...scenario, faults }, scenario]) {
-      const again = await this.#run(tried, { isAsWritten: true }, false);
+      // `isAsWritten` lets every expectation count, since `cause` already says which failure is sought.
+      const again = await this.#run(tried, { isAsWritten: true }, { quick: false });
       const finding = again.failures.find((one) => causeOf(one) === cause);
       if (finding !== undefined) return createFind(again, finding, run);
     }
@@ -163,6 +178,12 @@ export class WholeRuns {
     const finding: Finding = { class: 'nondeterministic', property: '', at: 0, node: '', event: 0, message, facts: [] };
     return createFind({ scenario, execution }, finding, run);
   }
+}
+
+/** Removes the failures of calls that missed their `expect`. That of the property `except` stays. */
+function dropMissedCalls(run: LoggedRun, { except }: { readonly except?: string } = {}): WholeRun {
+  const failures = run.failures.filter(({ property }) => property === except || run.log.callOf(property) === undefined);
+  return { ...run, failures };
 }
 
 function createFind(
@@ -187,7 +208,8 @@ function withMoreTime(scenario: ResolvedScenario): ResolvedScenario {
 
   if (calls.ending !== undefined) {
     const ending = { ...calls.ending, settleUs: later(calls.ending.settleUs) };
-    // `recovers` may watch for as long again.
+    // The limit of time grows twice: once for the longer settling, and once because the expectation `recovers` may
+    // then watch for as long again.
     return { ...longer, calls: { ...calls, ending }, virtualTimeMaxUs: later(longer.virtualTimeMaxUs) };
   }
   const workloads = calls.workloads.map((load) =>

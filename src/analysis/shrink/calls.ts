@@ -148,11 +148,11 @@ export async function writeOutCalls(smallest: Smallest, finding: Finding, made: 
   for (const calls of [made.filter(({ atUs }) => atUs <= finding.at), made]) {
     const whole = writtenOut(scenario, calls);
     if (calls.length <= writtenCallsMax && (await smallest.offer(whole))) return;
-    if (calls.length <= writtenCallsMax || (await trials.ask(whole, shape, true)) !== 'same') continue;
+    if (calls.length <= writtenCallsMax || (await trials.ask(whole, shape, { isSayable: true })) !== 'same') continue;
     // A list that no file holds must not become the result, in case time runs out.
     return fewerOf(whole, async (smaller) => {
       if ((smaller.calls?.written.length ?? 0) <= writtenCallsMax) return smallest.offer(smaller);
-      return (await trials.ask(smaller, shape, true)) === 'same';
+      return (await trials.ask(smaller, shape, { isSayable: true })) === 'same';
     });
   }
 }

@@ -52,7 +52,7 @@ export interface OpenedRun {
 
 export type RunToShrink = OpenedRun | { readonly kind: 'refused'; readonly messages: readonly string[] };
 
-const refused = (...messages: readonly string[]): RunToShrink => ({ kind: 'refused', messages });
+const refuse = (...messages: readonly string[]): RunToShrink => ({ kind: 'refused', messages });
 
 /** Opens a run. Problems with the user's arguments are returned as messages. */
 export async function openFailingRun(request: FailingRunRequest): Promise<RunToShrink> {
@@ -60,24 +60,24 @@ export async function openFailingRun(request: FailingRunRequest): Promise<RunToS
   if (namesSources(path)) return openFile(path, request, null);
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) {
-    return refused(
+    return refuse(
       `orrery: ${request.run === 'latest' ? 'there is no run yet: runs/latest does not exist' : `${path} does not exist`}`,
     );
   }
   if (found.isFile()) return openFile(path, request, null);
   if (request.seed !== undefined || request.overrides.length > 0) {
-    return refused('orrery: --seed and --set go with a scenario file; a run folder has its own');
+    return refuse('orrery: --seed and --set go with a scenario file; a run folder has its own');
   }
   try {
     const run = openRunFolder(path, { sha256: sha256Node });
     run.close();
-    if (run.verdict.verdict === 'pass') return refused(`orrery: ${path} passed: there is no failure to shrink`);
+    if (run.verdict.verdict === 'pass') return refuse(`orrery: ${path} passed: there is no failure to shrink`);
     return await openFile(join(run.path, runFiles.scenario), request, {
       path: fromHere(run.path),
       verdict: run.verdict,
     });
   } catch (error) {
-    if (error instanceof FolderRefused) return refused(`orrery: ${error.message}`);
+    if (error instanceof FolderRefused) return refuse(`orrery: ${error.message}`);
     throw error;
   }
 }
@@ -94,19 +94,19 @@ async function openFile(
   folder: { path: string; verdict: VerdictFile } | null,
 ): Promise<RunToShrink> {
   const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
-  if (loaded.kind === 'refused') return refused(...loaded.problems.map(problemText));
+  if (loaded.kind === 'refused') return refuse(...loaded.problems.map(problemText));
   const { scenario, registry, place } = loaded;
   if (scenario.world !== 'sim') {
     const advice =
       scenario.world === 'direct'
         ? `. Shrink it there: npx orrery shrink ${shellWord(fromHere(file))} --set world=sim`
         : '';
-    return refused(`orrery: only runs of the simulator can be shrunk, and this one ran in ${scenario.world}${advice}`);
+    return refuse(`orrery: only runs of the simulator can be shrunk, and this one ran in ${scenario.world}${advice}`);
   }
   const data = await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true });
-  if (data.kind === 'refused') return refused(...data.problems.map(problemText));
+  if (data.kind === 'refused') return refuse(...data.problems.map(problemText));
   const refusal = refusalOfVariants(data.files);
-  if (refusal !== undefined) return refused(`orrery: ${refusal}`);
+  if (refusal !== undefined) return refuse(`orrery: ${refusal}`);
   return {
     kind: 'opened',
     scenario,

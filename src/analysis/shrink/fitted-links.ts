@@ -104,8 +104,8 @@ function fittedMergers(faults: readonly Fault[], messages: readonly SentMessage[
     faults
       .slice(place + 1, place + 1 + neighboursMax)
       .flatMap((other) => [
-        fitted(one, other, messages),
-        ...(harmOf(one) === harmOf(other) ? [] : [fitted(other, one, messages)]),
+        fitMerger(one, other, messages),
+        ...(harmOf(one) === harmOf(other) ? [] : [fitMerger(other, one, messages)]),
       ]),
   );
   return mergers.filter((merger) => merger !== undefined).sort((a, b) => a.changedMessages - b.changedMessages);
@@ -115,7 +115,7 @@ const harmOf = ({ effect }: Fault): string => (effect.kind === 'link' ? JSON.str
 const selectionOf = (nodes: ReadonlySet<NodeId>): Selection => ({ kind: 'nodes', nodes: inIdOrder([...nodes]) });
 
 /** The merger that does the harm of `kept`. */
-function fitted(kept: Fault, other: Fault, messages: readonly SentMessage[]): Merger | undefined {
+function fitMerger(kept: Fault, other: Fault, messages: readonly SentMessage[]): Merger | undefined {
   const { effect } = kept;
   const hit = messages.filter(({ faults }) => faults.has(kept.id) || faults.has(other.id));
   if (effect.kind !== 'link' || hit.length === 0) return undefined;

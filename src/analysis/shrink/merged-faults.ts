@@ -20,14 +20,14 @@ export async function mergeFaults(smallest: Smallest): Promise<void> {
 /** The lists of faults in which the fault `id` has been merged into a later fault. */
 export function mergersOf(faults: readonly Fault[], id: string): Fault[][] {
   const place = faults.findIndex((fault) => fault.id === id);
-  const mergers = faults.slice(place + 1).flatMap((other) => merged(other, faults[place]!) ?? []);
+  const mergers = faults.slice(place + 1).flatMap((other) => mergeTwoFaults(other, faults[place]!) ?? []);
   const rest = faults.toSpliced(place, 1);
   return mergers
     .slice(0, neighboursMax)
     .map((merger) => rest.map((fault) => (fault.id === merger.id ? merger : fault)));
 }
 
-function merged(kept: Fault, other: Fault): Fault | undefined {
+function mergeTwoFaults(kept: Fault, other: Fault): Fault | undefined {
   const effect = mergedEffect(kept.effect, other.effect);
   return effect && covering({ ...kept, effect }, other);
 }
@@ -52,10 +52,13 @@ function mergedEffect(kept: FaultEffect, other: FaultEffect): FaultEffect | unde
   if (Object.keys(kept.link).join() !== Object.keys(other.link).join()) return undefined;
   const { messages, ...withoutMessages } = kept;
   const kinds = messages && other.messages && { messages: [...new Set([...messages, ...other.messages])].sort() };
-  return withSelections({ ...withoutMessages, ...kinds }, [joined(kept.from, other.from), joined(kept.to, other.to)]);
+  return withSelections({ ...withoutMessages, ...kinds }, [
+    joinSelections(kept.from, other.from),
+    joinSelections(kept.to, other.to),
+  ]);
 }
 
-function joined(kept: Selection, other: Selection): Selection {
+function joinSelections(kept: Selection, other: Selection): Selection {
   if (kept.kind === 'state' || other.kind === 'state') return kept;
   return { kind: 'nodes', nodes: inIdOrder([...new Set([...kept.nodes, ...other.nodes])]) };
 }

@@ -47,7 +47,7 @@ export async function nameStruckFrames(smallest: Smallest, faultsBefore: number)
       faults: [...scenarioWithoutSource.faults, ...frameFaults],
     });
     const fails = async (frameFaults: readonly Fault[]): Promise<boolean> =>
-      (await smallest.trials.ask(withFrameFaults(frameFaults), smallest.shape, true)) === 'same';
+      (await smallest.trials.ask(withFrameFaults(frameFaults), smallest.shape, { isSayable: true })) === 'same';
     if (!(await fails(frames))) continue;
     const fewest = withFrameFaults(await smallestFailingPart(frames, fails));
     if (fewest.faults.length <= faultsMax) await smallest.offer(fewest);

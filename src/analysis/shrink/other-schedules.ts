@@ -30,7 +30,7 @@ export async function tryOtherSchedules(smallest: Smallest): Promise<void> {
     if (trials.events - best.events > giveUpAfter.events) break;
     const run = await smallest.observed();
     const moves = random.pick([[neutralMoves], [removingMoves], [removingMoves, neutralMoves]]);
-    const { scenario } = moves.reduce((changed, list) => moved(changed, list, random), run);
+    const { scenario } = moves.reduce((changed, list) => applyRandomMove(changed, list, random), run);
     if (scenario === run.scenario || !(await smallest.offer(scenario))) continue;
     if (entriesOf(scenario) >= entriesOf(best.scenario)) continue;
     best = { scenario, step, events: trials.events };
@@ -47,7 +47,7 @@ async function lowerHorizon(smallest: Smallest): Promise<void> {
   trials.horizonUs = Math.min(trials.horizonUs, horizonOf(await smallest.observed(), 0));
 }
 
-function moved(run: FailingRun, moves: readonly Move[], random: Random): FailingRun {
+function applyRandomMove(run: FailingRun, moves: readonly Move[], random: Random): FailingRun {
   if (run.scenario.faults.length === 0) return run;
   const fault = random.pick(run.scenario.faults);
   const move = random.pick(moves);

@@ -55,7 +55,7 @@ export async function smallestWhole(value: number, fails: NumberFails): Promise<
 export async function rounderNumber(value: number, fails: NumberFails, first: 'up' | 'down'): Promise<number> {
   const digits = significantDigits(value);
   for (let fewer = 1; fewer < digits; fewer += 1) {
-    const [below, above] = neighbours(value, fewer);
+    const { below, above } = neighbours(value, fewer);
     for (const candidate of first === 'up' ? [above, below] : [below, above]) {
       if (candidate > 0 && significantDigits(candidate) < digits && (await fails(candidate))) return candidate;
     }
@@ -64,9 +64,9 @@ export async function rounderNumber(value: number, fails: NumberFails, first: 'u
 }
 
 /** The next numbers below and above with `digits` significant digits; `value` is a positive whole number. */
-function neighbours(value: number, digits: number): readonly [number, number] {
+function neighbours(value: number, digits: number): { readonly below: number; readonly above: number } {
   const unit = Number(`1e${String(value).length - digits}`);
-  return [Math.floor(value / unit) * unit, Math.ceil(value / unit) * unit];
+  return { below: Math.floor(value / unit) * unit, above: Math.ceil(value / unit) * unit };
 }
 
 /** The number of digits of an integer, without trailing zeros. */
@@ -77,5 +77,5 @@ function significantDigits(value: number): number {
 /** The smallest number with at most `digits` significant digits that is not below `value`: 3,410,000 → 3,500,000. */
 export function roundedUp(value: number, digits = 2): number {
   if (String(value).length <= digits) return value;
-  return neighbours(value, digits)[1];
+  return neighbours(value, digits).above;
 }

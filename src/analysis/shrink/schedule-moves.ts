@@ -20,7 +20,7 @@ function someSpanOf(run: FailingRun, random: Random): Micros {
 /** Changes the scenario of a run at one of its faults; undefined where the change does not apply. */
 export type Move = (run: FailingRun, fault: Fault, random: Random) => ResolvedScenario | undefined;
 
-const replaced = (scenario: ResolvedScenario, changed: Fault): ResolvedScenario => ({
+const replaceFault = (scenario: ResolvedScenario, changed: Fault): ResolvedScenario => ({
   ...scenario,
   faults: scenario.faults.map((fault) => (fault.id === changed.id ? changed : fault)),
 });
@@ -42,7 +42,7 @@ const merge: Move = ({ scenario }, { id }, random) => {
 const cover: Move = ({ scenario }, fault, random) => {
   const faults = scenario.faults.filter((other) => other !== fault);
   const covers = faults.flatMap((other) => (other.effect.kind === 'link' ? (covering(other, fault) ?? []) : []));
-  return covers.length === 0 ? undefined : replaced({ ...scenario, faults }, random.pick(covers));
+  return covers.length === 0 ? undefined : replaceFault({ ...scenario, faults }, random.pick(covers));
 };
 
 /** Removes a reseed. The draws before it take its salt, or those after it take theirs. */
@@ -66,12 +66,12 @@ const skipAhead: Move = ({ scenario }, fault, random) => {
   const other = random.pick(peersOf(one, scenario));
   const faults = scenario.faults
     .filter(({ trigger }) => isKept(earliestOf(trigger)))
-    .map((kept) => (earliestOf(kept.trigger) < toUs ? kept : swapped(kept, one, other)));
+    .map((kept) => (earliestOf(kept.trigger) < toUs ? kept : swapNodesIn(kept, one, other)));
   const reseed = scenario.reseed.filter(({ atUs }) => isKept(atUs));
   return withoutSpan({ ...scenario, faults, reseed }, fromUs, toUs);
 };
 
-function swapped(fault: Fault, one: NodeId, other: NodeId): Fault {
+function swapNodesIn(fault: Fault, one: NodeId, other: NodeId): Fault {
   const partners = new Map<NodeId, NodeId>().set(one, other).set(other, one);
   const selections = selectionsOf(fault.effect).map((who) =>
     who.kind === 'state' ? who : { ...who, nodes: inIdOrder(who.nodes.map((node) => partners.get(node) ?? node)) },
@@ -85,8 +85,8 @@ const widen: Move = (run, fault, random) => {
   const lengthUs = lengthOf(fault);
   if (lengthUs === undefined) return undefined;
   const moreUs = someSpanOf(run, random);
-  if (startUs === undefined || random.chance(0.5)) return replaced(scenario, lasting(fault, lengthUs + moreUs));
-  return replaced(scenario, spanning(fault, Math.max(0, startUs - moreUs), startUs + lengthUs));
+  if (startUs === undefined || random.chance(0.5)) return replaceFault(scenario, lasting(fault, lengthUs + moreUs));
+  return replaceFault(scenario, spanning(fault, Math.max(0, startUs - moreUs), startUs + lengthUs));
 };
 
 const shift: Move = (run, fault, random) => {
@@ -94,7 +94,7 @@ const shift: Move = (run, fault, random) => {
   const startUs = startOf(fault) ?? notes.firstHits.get(fault.id);
   if (startUs === undefined || faultKindOf(fault.effect).fromStart === true) return undefined;
   const byUs = someSpanOf(run, random) * (random.chance(0.5) ? -1 : 1);
-  return replaced(scenario, startingAt(fault, Math.max(0, startUs + byUs)));
+  return replaceFault(scenario, startingAt(fault, Math.max(0, startUs + byUs)));
 };
 
 /** Extends a link fault to all kinds of messages or to more nodes, or gives it the harm of another. */
@@ -114,7 +114,7 @@ const broaden: Move = ({ scenario }, fault, random) => {
     { ...effect, to: grown(effect.to) },
     { ...effect, link: random.pick(harms) },
   ];
-  return replaced(scenario, { ...fault, effect: random.pick(broader) });
+  return replaceFault(scenario, { ...fault, effect: random.pick(broader) });
 };
 
 const saltsMax = 1_000;

@@ -83,8 +83,8 @@ export class Smallest {
   }
 
   /** Whether a changed scenario fails in the same way; if so, it replaces the current one. */
-  async offer(changed: ResolvedScenario, sayable?: true): Promise<boolean> {
-    const answer = await this.trials.ask(changed, this.shape, sayable);
+  async offer(changed: ResolvedScenario): Promise<boolean> {
+    const answer = await this.trials.ask(changed, this.shape);
     if (answer !== 'same') return false;
     this.#scenario = changed;
     this.#run = this.trials.latestRunOf(changed);
@@ -93,8 +93,8 @@ export class Smallest {
   }
 
   /** Offers the scenario with its list of faults replaced. */
-  offerFaults(faults: readonly Fault[], sayable?: true): Promise<boolean> {
-    return this.offer({ ...this.#scenario, faults }, sayable);
+  offerFaults(faults: readonly Fault[]): Promise<boolean> {
+    return this.offer({ ...this.#scenario, faults });
   }
 
   /** Offers the scenario with the fault of the same id replaced. */

@@ -50,21 +50,21 @@ export function momentsOf({ faults, calls }: ResolvedScenario): Micros[] {
 
 /** The scenario in which all that is written for `toUs` or later happens `toUs − fromUs` earlier. */
 export function withoutSpan(scenario: ResolvedScenario, fromUs: Micros, toUs: Micros): ResolvedScenario {
-  const moved = (atUs: Micros): Micros => (atUs >= toUs ? atUs - (toUs - fromUs) : Math.min(atUs, fromUs));
+  const timeAfterCut = (atUs: Micros): Micros => (atUs >= toUs ? atUs - (toUs - fromUs) : Math.min(atUs, fromUs));
   const movedTrigger = (trigger: Trigger): Trigger => {
-    if (trigger.kind === 'time') return { kind: 'time', atUs: moved(trigger.atUs) };
-    return trigger.sinceUs === undefined ? trigger : { ...trigger, sinceUs: moved(trigger.sinceUs) };
+    if (trigger.kind === 'time') return { kind: 'time', atUs: timeAfterCut(trigger.atUs) };
+    return trigger.sinceUs === undefined ? trigger : { ...trigger, sinceUs: timeAfterCut(trigger.sinceUs) };
   };
   const faults = scenario.faults.map((fault) => {
     const startUs = startOf(fault);
     if (startUs === undefined) return { ...fault, trigger: movedTrigger(fault.trigger) };
-    return spanning(fault, moved(startUs), moved(startUs + (lengthOf(fault) ?? 0)));
+    return spanning(fault, timeAfterCut(startUs), timeAfterCut(startUs + (lengthOf(fault) ?? 0)));
   });
-  const reseed = scenario.reseed.map(({ atUs, salt }) => ({ atUs: moved(atUs), salt }));
+  const reseed = scenario.reseed.map(({ atUs, salt }) => ({ atUs: timeAfterCut(atUs), salt }));
   const { calls } = scenario;
   if (calls === undefined) return { ...scenario, faults, reseed };
   const written = calls.written.map((call) => ({ ...call, trigger: movedTrigger(call.trigger) }));
-  const ending = calls.ending && { ending: { ...calls.ending, healAtUs: moved(calls.ending.healAtUs) } };
+  const ending = calls.ending && { ending: { ...calls.ending, healAtUs: timeAfterCut(calls.ending.healAtUs) } };
   return { ...scenario, faults, reseed, calls: { ...calls, written, ...ending } };
 }
 

@@ -47,12 +47,14 @@ export function tell(scenario: ResolvedScenario, registry: Registry, story: read
       if (isMap(value)) value.flow = JSON.stringify(value).length <= columnsMax;
       if (isMap(value) && String(key) === 'workload') value.flow = true;
       const finalCalls = isMap(value) ? value.get('verify') : undefined;
-      if (isSeq(finalCalls)) for (const call of finalCalls.items) inOneLine(call, false);
-      if (isSeq(value)) for (const item of value.items) inOneLine(item, isList && String(key) === 'expect');
+      if (isSeq(finalCalls)) for (const call of finalCalls.items) putOnOneLine(call, { onlyInner: false });
+      if (isSeq(value)) {
+        for (const item of value.items) putOnOneLine(item, { onlyInner: isList && String(key) === 'expect' });
+      }
     }
   }
   const comment = story
-    .flatMap((paragraph) => wrapped(paragraph))
+    .flatMap((paragraph) => wrapParagraph(paragraph))
     .map((line) => `# ${printable(line)}`)
     .join('\n');
   return `${comment}\n${textWithoutIdleKeys(document, scenario, registry)}`;
@@ -94,28 +96,30 @@ export function withModulesInPlace(scenario: ResolvedScenario): ResolvedScenario
       (name) => !options.includes(name),
     ),
   );
-  const renamed = (name: string): string => (movable.has(name) ? (roles[name] ?? name) : name);
+  const newNameOf = (name: string): string => (movable.has(name) ? (roles[name] ?? name) : name);
   const workloads = (calls?.workloads ?? []).map((workload) =>
-    workload.generator === undefined ? workload : { ...workload, generator: renamed(workload.generator) },
+    workload.generator === undefined ? workload : { ...workload, generator: newNameOf(workload.generator) },
   );
   return {
     ...scenario,
-    roles: Object.fromEntries(Object.entries(roles).map(([name, path]) => [renamed(name), path])),
-    ...(linearizable?.model !== undefined && { linearizable: { ...linearizable, model: renamed(linearizable.model) } }),
+    roles: Object.fromEntries(Object.entries(roles).map(([name, path]) => [newNameOf(name), path])),
+    ...(linearizable?.model !== undefined && {
+      linearizable: { ...linearizable, model: newNameOf(linearizable.model) },
+    }),
     ...(calls && { calls: { ...calls, workloads } }),
-    ...(properties && { properties: properties.map(renamed) }),
+    ...(properties && { properties: properties.map(newNameOf) }),
   };
 }
 
 /** Puts a whole fault on one line; for an expectation, only its inner map with the bound. */
-function inOneLine(item: unknown, inner: boolean): void {
+function putOnOneLine(item: unknown, { onlyInner }: { readonly onlyInner: boolean }): void {
   if (!isMap(item)) return;
-  if (!inner) item.flow = true;
+  if (!onlyInner) item.flow = true;
   else for (const { value } of item.items) if (isMap(value)) value.flow = true;
 }
 
 /** The lines of a paragraph; a command to paste stays on one. */
-function wrapped(paragraph: string): string[] {
+function wrapParagraph(paragraph: string): string[] {
   if (paragraph.includes('npx orrery')) return [paragraph];
   const lines: string[] = [];
   for (const word of paragraph.split(/\s+/u)) {

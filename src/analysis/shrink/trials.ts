@@ -181,10 +181,10 @@ export class Trials {
   }
 
   /**
-   * The outcome of a changed scenario. `sayable` skips the check that a file can express it, for changes that cannot
-   * affect that.
+   * The outcome of a changed scenario. One that no scenario file can express is refused. `isSayable` skips that check,
+   * for changes that cannot affect it.
    */
-  async ask(scenario: ResolvedScenario, wanted: FailureShape, sayable?: true): Promise<Answer> {
+  async ask(scenario: ResolvedScenario, wanted: FailureShape, { isSayable = false } = {}): Promise<Answer> {
     if (!this.isMeaningful(scenario) || this.fairness?.admits(scenario) === false) return 'refused';
     // A passenger without its carrier would fail for that reason.
     if (scenario.carry !== undefined && !canBeSaid(scenario, this.#options.registry)) return 'refused';
@@ -192,7 +192,7 @@ export class Trials {
     const answer = this.#answers.get(key) ?? (await this.#outcome(scenario, wanted, key));
     this.#answers.set(key, answer);
     if (answer !== 'same' || this.horizonUs !== undefined) return answer;
-    if (sayable !== true && !canBeSaid(scenario, this.#options.registry)) return 'refused';
+    if (!isSayable && !canBeSaid(scenario, this.#options.registry)) return 'refused';
     const isFair = this.fairness?.losesNothing(
       await this.findingsOf(scenario),
       await this.findingsOf(calmed(scenario)),

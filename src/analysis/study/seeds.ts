@@ -5,14 +5,14 @@ import type { DecodedSeeds } from './words.ts';
 /** The seeds in their order, or what is wrong with them, as a sentence. */
 export function seedsOf(words: DecodedSeeds): readonly number[] | string {
   if (typeof words === 'number') return [words];
-  if (typeof words !== 'string') return listed(words);
+  if (typeof words !== 'string') return checkSeedList(words);
   const [first, last] = words.split('..').map(Number) as [number, number];
   if (last < first) return `the range ${words} ends before it begins`;
   if (last - first >= limits.studyRunsMax) return `the range ${words} has more than ${limits.studyRunsMax} seeds`;
   return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }
 
-function listed(seeds: readonly number[]): readonly number[] | string {
+function checkSeedList(seeds: readonly number[]): readonly number[] | string {
   if (seeds.length === 0) return 'there is no seed in it, so nothing would run';
   const twice = seeds.find((seed, index) => seeds.indexOf(seed) < index);
   return twice === undefined ? seeds : `the seed ${twice} is listed twice`;

@@ -107,7 +107,7 @@ export function estimateOf(values: readonly number[], { min = -Infinity, max = I
     const share = (mean - min) / (max - min);
     // If all values are at one bound they say nothing about the variance; then each run counts as one observation.
     const size = share <= 0 || share >= 1 ? n : (share * (1 - share)) / (variance / (max - min) ** 2);
-    const [low, high] = size === Infinity ? [share, share] : wilsonEnds(share, size, quantile);
+    const { low, high } = size === Infinity ? { low: share, high: share } : wilsonEnds(share, size, quantile);
     return { ...ends, low: min + low * (max - min), high: min + high * (max - min) };
   }
   const half = quantile * Math.sqrt(variance);
@@ -126,12 +126,12 @@ function sampleVariance(values: readonly number[]): number {
 }
 
 /** The Wilson interval of a proportion in a sample of `size` observations. */
-function wilsonEnds(share: number, size: number, quantile: number): readonly [low: number, high: number] {
+function wilsonEnds(share: number, size: number, quantile: number): { readonly low: number; readonly high: number } {
   const z2 = quantile * quantile;
   const centre = (share + z2 / (2 * size)) / (1 + z2 / size);
   const half = (quantile / (1 + z2 / size)) * Math.sqrt((share * (1 - share)) / size + z2 / (4 * size * size));
   // At a proportion of 0 or 1, the formula gives exactly that bound except for rounding error.
-  return [share <= 0 ? 0 : centre - half, share >= 1 ? 1 : centre + half];
+  return { low: share <= 0 ? 0 : centre - half, high: share >= 1 ? 1 : centre + half };
 }
 
 /** The estimate of a share, from runs that each gave 0 or 1. */
@@ -146,6 +146,6 @@ export function estimateOfShare(values: readonly number[]): Estimate {
 export function estimateOfCount(count: number, n: number): Estimate {
   if (n === 0) return nothing;
   const share = count / n;
-  const [low, high] = wilsonEnds(share, n, normalQuantile);
+  const { low, high } = wilsonEnds(share, n, normalQuantile);
   return { n, mean: share, low, high, min: count < n ? 0 : 1, max: count > 0 ? 1 : 0 };
 }

@@ -41,7 +41,7 @@ export function changedScenario(
       reseed.push({ atUs, salt: change.salt });
       continue;
     }
-    const [name, effect] = effectOf(change, scenario);
+    const { name, effect } = effectOf(change, scenario);
     const trigger: Fault['trigger'] = { kind: 'time', atUs: faultKindOf(effect).fromStart === true ? 0 : atUs };
     faults.push({ id: freeId(name, new Set(faults.map(({ id }) => id))), trigger, effect, drawn: false });
   }
@@ -50,37 +50,54 @@ export function changedScenario(
 
 const selectNodes = (...nodes: readonly NodeId[]): Selection => ({ kind: 'nodes', nodes });
 
-const lasting = (forUs: Micros | undefined): { readonly forUs?: Micros } => (forUs === undefined ? {} : { forUs });
+const durationField = (forUs: Micros | undefined): { readonly forUs?: Micros } =>
+  forUs === undefined ? {} : { forUs };
 
 /** The name and effect of the fault that implements a change. */
-function effectOf(change: Exclude<Change, { kind: 'reseed' }>, scenario: ResolvedScenario): [string, FaultEffect] {
+function effectOf(
+  change: Exclude<Change, { kind: 'reseed' }>,
+  scenario: ResolvedScenario,
+): { readonly name: string; readonly effect: FaultEffect } {
   switch (change.kind) {
     case 'frame':
-      return [plainName(change), change];
+      return { name: plainName(change), effect: change };
     case 'kill':
     case 'powerOff': {
       const { kind, node, restartAfterUs } = change;
-      return [
-        `branch-${node}`,
-        { kind, who: selectNodes(node), ...(restartAfterUs === undefined ? {} : { restartAfterUs }) },
-      ];
+      return {
+        name: `branch-${node}`,
+        effect: { kind, who: selectNodes(node), ...(restartAfterUs === undefined ? {} : { restartAfterUs }) },
+      };
     }
     case 'pause':
-      return [`branch-pause-${change.node}`, { kind: 'pause', who: selectNodes(change.node), forUs: change.forUs }];
+      return {
+        name: `branch-pause-${change.node}`,
+        effect: { kind: 'pause', who: selectNodes(change.node), forUs: change.forUs },
+      };
     case 'slow link': {
       const { from, to, delayUs, forUs } = change;
-      return [
-        `branch-late-${from}-${to}`,
-        { kind: 'link', from: selectNodes(from), to: selectNodes(to), link: { delayUs }, ...lasting(forUs) },
-      ];
+      return {
+        name: `branch-late-${from}-${to}`,
+        effect: {
+          kind: 'link',
+          from: selectNodes(from),
+          to: selectNodes(to),
+          link: { delayUs },
+          ...durationField(forUs),
+        },
+      };
     }
     case 'cut': {
       const away = new Set(change.nodes);
       const rest = nodesOf(scenario).filter((node) => !away.has(node));
-      return [
-        'branch-cut',
-        { kind: 'partition', sides: [selectNodes(...change.nodes), selectNodes(...rest)], ...lasting(change.forUs) },
-      ];
+      return {
+        name: 'branch-cut',
+        effect: {
+          kind: 'partition',
+          sides: [selectNodes(...change.nodes), selectNodes(...rest)],
+          ...durationField(change.forUs),
+        },
+      };
     }
   }
 }

@@ -23,7 +23,7 @@ const idleMs = 2_000;
 /** A read costs the node as much as a hop, so faster tokens come several at a time. */
 const readEveryMs = 50;
 
-const shown = (text: string): string => printable(text.slice(0, 500).toWellFormed());
+const shortenForMessage = (text: string): string => printable(text.slice(0, 500).toWellFormed());
 
 /** The node did not do an operation. `answered` is its HTTP status, if it answered. */
 export class NodeFailed extends ApiError {
@@ -63,7 +63,9 @@ export class ClientNode {
         if (end === 'length' && from < tokensMax) throw this.#tooLong();
         if (end === 'end' || end === 'length') return;
         if (end !== null) {
-          throw new NodeFailed(`The network could not finish the request (${shown(end)}): ${shown(words)}.`);
+          throw new NodeFailed(
+            `The network could not finish the request (${shortenForMessage(end)}): ${shortenForMessage(words)}.`,
+          );
         }
         if (from < tokensMax) await pause;
       }

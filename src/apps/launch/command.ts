@@ -11,7 +11,7 @@ import type { InventoryFlags } from './inventory.ts';
 import type { NoticeFlags } from './notices.ts';
 import type { ReadyFlags } from './ready.ts';
 
-const repeated = (flags: string, about: string): Option =>
+const repeatableOption = (flags: string, about: string): Option =>
   new Option(flags, `${about}; may be repeated`)
     .argParser((value: string, values: readonly string[]) => [...values, value])
     .default([], 'none');
@@ -34,17 +34,17 @@ function addReady(program: Command, surroundings: Surroundings, end: (exitCode: 
     .addOption(
       new Option('--faults <n>', 'how many nodes, and machines, may fail at once').argParser(wholeFrom(0)).default(1),
     )
-    .addOption(repeated('--control <address>', 'a further control address, such as a forwarded port'))
+    .addOption(repeatableOption('--control <address>', 'a further control address, such as a forwarded port'))
     .addOption(new Option('--seeds <n>', 'how many runs the simulator makes').argParser(wholeFrom(1)).default(3))
-    .addOption(repeated('--set <path=value>', 'replace one value of the scenario, only in the simulator'))
-    .addOption(repeated('--backup <folder>', 'a folder of `orrery backup`'))
+    .addOption(repeatableOption('--set <path=value>', 'replace one value of the scenario, only in the simulator'))
+    .addOption(repeatableOption('--backup <folder>', 'a folder of `orrery backup`'))
     .option('--backup-age <time>', 'how old a backup may be', '24h')
     .option('--soak <folder>', 'a folder of `orrery soak`')
     .option('--soak-time <time>', 'how long the soak must have lasted', '2h')
     .option('--release <folder>', 'the signed release that this Orrery was installed from')
     .option('--key <file>', "the public key of the release's publisher")
     .option('--notices <folder>', 'a folder of `orrery privacy notice`')
-    .addOption(repeated('--waive <check=reason>', 'go although this check does not pass'))
+    .addOption(repeatableOption('--waive <check=reason>', 'go although this check does not pass'))
     .option('--only <checks>', 'run only these checks, such as health,clocks; the verdict is then never go')
     .option('--json', 'print the verdict and all checks as one line of JSON')
     .addHelpText(
@@ -67,7 +67,7 @@ function addDisclosures(privacy: Command, surroundings: Surroundings, end: (exit
     .command('inventory')
     .description('list what nodes store, why, for how long, and how it is deleted')
     .argument('[network]', 'a scenario, or the folder of a deployment (default: all roles)')
-    .addOption(repeated('--set <path=value>', 'replace one value of the scenario'))
+    .addOption(repeatableOption('--set <path=value>', 'replace one value of the scenario'))
     .option('--json', 'print the inventory as one line of JSON')
     .addHelpText(
       'after',
@@ -86,7 +86,7 @@ function addDisclosures(privacy: Command, surroundings: Surroundings, end: (exit
     .option('--operator <file>', 'a YAML file with your details; those that it lacks are marked TO FILL')
     .option('--out <folder>', 'where to write privacy-notice.md and terms.md', 'notices')
     .option('--replace', 'replace these files if they exist')
-    .addOption(repeated('--set <path=value>', 'replace one value of the scenario'))
+    .addOption(repeatableOption('--set <path=value>', 'replace one value of the scenario'))
     .option('--json', 'print the files and the unfilled fields as one line of JSON')
     .addHelpText(
       'after',

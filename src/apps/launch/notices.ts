@@ -59,7 +59,8 @@ type Details = typeof DetailsSchema.Type;
 const asText = (text: string): string =>
   printable(text.trim().replaceAll(/\s+/gu, ' ')).replaceAll(/[\\`*_{}[\]<>#|~&!$]/gu, '\\$&');
 
-const filled = (name: string, text: string | undefined): string => (text?.trim() ? asText(text) : `[TO FILL: ${name}]`);
+const textOrPlaceholder = (name: string, text: string | undefined): string =>
+  text?.trim() ? asText(text) : `[TO FILL: ${name}]`;
 const unfilledIn = (text: string): string[] => [
   ...new Set(Array.from(text.matchAll(/\[TO FILL: ([^\]]*)\]|\{\{(\w+)\}\}/gu), ([, marked, bare]) => marked ?? bare!)),
 ];
@@ -96,10 +97,10 @@ function fieldsOf(
   );
   const stores = new Map(Object.entries(roles));
   const own = unlistedRoles(scenario).map(
-    (role) => `Nodes of the role ${asText(role)} store: ${filled(`roles.${role}`, stores.get(role))}`,
+    (role) => `Nodes of the role ${asText(role)} store: ${textOrPlaceholder(`roles.${role}`, stores.get(role))}`,
   );
   return new Map([
-    ...Object.entries(details).map(([name, text]) => [name, filled(name, text)] as const),
+    ...Object.entries(details).map(([name, text]) => [name, textOrPlaceholder(name, text)] as const),
     ['personalData', [tableOf(personal), ...own].join('\n\n')],
     ['derivedData', tableOf(derived)],
     ['stored', list([...[...personal, ...derived].map(({ holds }) => asText(holds)), ...own])],
@@ -132,7 +133,7 @@ export async function notice(place: string, flags: NoticeFlags, surroundings: Su
     .map((name) =>
       readFileSync(operatorFile(name), 'utf8').replaceAll(
         /\{\{(\w+)\}\}/gu,
-        (_, field: string) => fields.get(field) ?? filled(field, undefined),
+        (_, field: string) => fields.get(field) ?? textOrPlaceholder(field, undefined),
       ),
     )
     .map((text) => `${text}\n${markOf(inventory, scenario)}\n`);

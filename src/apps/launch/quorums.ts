@@ -53,7 +53,7 @@ function groupsOf({
 const sum = (weights: readonly bigint[]): bigint => weights.reduce((all, one) => all + one, 0n);
 
 /** How many units may fail in the worst case, which takes the heaviest first. */
-function tolerated({ members, part }: Group, unitOf: (node: NodeId) => string): number {
+function countToleratedLosses({ members, part }: Group, unitOf: (node: NodeId) => string): number {
   const weights = Array.from(Map.groupBy(members, ({ node }) => unitOf(node)).values(), (unit) =>
     sum(unit.map(({ weight }) => weight)),
   ).sort((a, b) => Number(b - a));
@@ -67,7 +67,7 @@ function judged(
   unitOf: (node: NodeId) => string,
   remedy: string,
 ): Outcome {
-  const groups = groupsOf(deployment).map((group) => ({ ...group, most: tolerated(group, unitOf) }));
+  const groups = groupsOf(deployment).map((group) => ({ ...group, most: countToleratedLosses(group, unitOf) }));
   if (groups.length === 0) {
     return unchecked('no role here has a known quorum', 'test faults in a scenario, and waive this check');
   }

@@ -53,7 +53,8 @@ function checksOf(flags: ReadyFlags, surroundings: Surroundings): Readonly<Recor
   const backupAgeUs = timeOf('--backup-age', flags.backupAge);
   const soakTimeUs = timeOf('--soak-time', flags.soakTime);
   let surveyed: ReturnType<typeof survey> | undefined;
-  const asked = (deployment: Deployment): ReturnType<typeof survey> => (surveyed ??= survey(deployment, flags.control));
+  const surveyOnce = (deployment: Deployment): ReturnType<typeof survey> =>
+    (surveyed ??= survey(deployment, flags.control));
   return {
     secrets: checkSecrets,
     control: checkControl,
@@ -62,8 +63,8 @@ function checksOf(flags: ReadyFlags, surroundings: Surroundings): Readonly<Recor
     quorum: (deployment) => checkQuorum(deployment, flags.faults),
     machines: (deployment) => checkMachines(deployment, flags.faults),
     disk: checkDisk,
-    health: async (deployment) => checkHealth(await asked(deployment)),
-    clocks: async (deployment) => checkClocks(await asked(deployment)),
+    health: async (deployment) => checkHealth(await surveyOnce(deployment)),
+    clocks: async (deployment) => checkClocks(await surveyOnce(deployment)),
     recovery: checkRecovery,
     backup: (deployment) => checkBackups(deployment, flags.backup, backupAgeUs),
     soak: (deployment) => checkSoak(deployment, flags.soak, soakTimeUs),

@@ -39,7 +39,7 @@ function radioTransport(
   const events = hushable(options.events);
   const { name: protocol, version } = options.protocols[0]!;
   const life = new AbortController();
-  const received = (from: NodeId, bytes: Uint8Array): void => {
+  const onReceived = (from: NodeId, bytes: Uint8Array): void => {
     const frame = bytes[0] === version ? decodeEnvelope(bytes.subarray(1)) : undefined;
     if (frame !== undefined) void events.arrived({ ...frame, from, protocol }, life.signal);
     else events.turnedAway(bytes[0] === version ? 'malformed' : 'version', from);
@@ -47,7 +47,7 @@ function radioTransport(
   // As in the simulator, the earlier of two neighbours observes their link.
   const observes = (peer: NodeId): boolean => !life.signal.aborted && compareNodeIds(options.id, peer) < 0;
   const radio = makeRadio({
-    received,
+    received: onReceived,
     linkUp(peer) {
       if (observes(peer)) host.observed('world-radio-linked', { peer });
       events.linkUp(peer);

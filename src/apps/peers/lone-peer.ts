@@ -80,7 +80,7 @@ const behindProxy = ['sessions.limits.timeout=50s'];
 const file = 'peer.yaml';
 
 /** The role gets its defaults in the same way as in a simulation: from a scenario, which has this one node. */
-async function loadPeer(allowed: Allowed, hasProxy: boolean): Promise<LoadedScenario> {
+async function loadPeer(allowed: Allowed, { hasProxy }: { readonly hasProxy: boolean }): Promise<LoadedScenario> {
   const modelOverrides = Object.entries(allowed).map(([key, value]) => `peerWork.${key}=${JSON.stringify(value)}`);
   const overrides = [...modelOverrides, ...(hasProxy ? behindProxy : [])];
   const loaded = await loadScenario({ file, text: scenarioText, overrides, systems: [peers] });
@@ -124,8 +124,8 @@ export class LonePeer implements OperatedPeer {
   /** Gives the address at which the node listens. Rejects if it cannot start. */
   async start(): Promise<Listen> {
     const { allowed = {} } = this.#options;
-    const direct = await loadPeer(allowed, false);
-    this.#scenarios = { direct, proxied: await loadPeer(allowed, true) };
+    const direct = await loadPeer(allowed, { hasProxy: false });
+    this.#scenarios = { direct, proxied: await loadPeer(allowed, { hasProxy: true }) };
     this.#pool = computeThreads(1, ownRolesOf(direct.scenario, file), false, ['peer']);
     const trainer = programOfNodes(direct.scenario, direct.registry, file);
     this.#trainer = new ProgramRunner(trainer ?? programOfTasks(direct.registry.tasks.values()));

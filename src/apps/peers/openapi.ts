@@ -15,7 +15,7 @@ const refusal = Schema.Struct({
 export function openApiOf(operations: readonly PeerOperation[]): Json {
   const schemas: Record<string, unknown> = {};
   // Answers may gain fields; inputs take none but their own.
-  const contentOf = (source: Schema.Top, isInput = false): Json => {
+  const contentOf = (source: Schema.Top, { isInput = false } = {}): Json => {
     const closed = Schema.toJsonSchemaDocument(source, { onExcessProperty: 'error' });
     const { schema, definitions } = isInput ? closed : opened(closed);
     Object.assign(schemas, definitions);
@@ -30,7 +30,7 @@ export function openApiOf(operations: readonly PeerOperation[]): Json {
       summary: about,
       responses: { 200: { description: 'The result', content: contentOf(result) }, ...errors },
     };
-    const post = { operationId: name, ...common, requestBody: { content: contentOf(input, true) } };
+    const post = { operationId: name, ...common, requestBody: { content: contentOf(input, { isInput: true }) } };
     return [pathOf(name), readOnly === true && Schema.is(input)({}) ? { post, get: common } : { post }];
   });
   const document = {

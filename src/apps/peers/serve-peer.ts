@@ -100,13 +100,14 @@ async function open(
   const changes = new Changes();
   const { promise: failure, reject } = Promise.withResolvers<never>();
   failure.catch(() => {}); // The caller may begin to wait only later.
-  const failed = (error: unknown): void => reject(refusalOf(error));
+  const onFailure = (error: unknown): void => reject(refusalOf(error));
 
   const discovery = chooseDiscovery(stored?.discovery, options);
   refuseHiddenSeed(discovery, url);
   const save = createSettingsWriter(path, { proxy: url, listen: wanted, discovery });
   const seeds =
-    discovery && (await loadSeedLinks({ settings: discovery, secret: folder.secret, announce, save, log, failed }));
+    discovery &&
+    (await loadSeedLinks({ settings: discovery, secret: folder.secret, announce, save, log, failed: onFailure }));
   atClose(() => seeds?.close());
 
   const peer = new LonePeer({
@@ -118,7 +119,7 @@ async function open(
     seeds,
     journalBytesMax,
     log,
-    failed,
+    failed: onFailure,
     wrote: (entry) => changes.wrote(entry),
   });
   atClose(() => peer.close());

@@ -80,7 +80,7 @@ async function acceptFlows(
     const { flow } = await operate<{ flow: string }>('tunnel-accept');
     connections.accept(flow, () => {
       const socket = connect({ ...endpoint, allowHalfOpen: true, noDelay: true, timeout: targetTimeoutMs });
-      const failed = ({ code }: NodeJS.ErrnoException): void => {
+      const onFailure = ({ code }: NodeJS.ErrnoException): void => {
         transport.turnAway('targetUnreachable');
         if (wasReached) {
           log(`The target ${endpointText(endpoint)} cannot be reached (${code}). Connections are reset until it can.`);
@@ -88,8 +88,8 @@ async function acceptFlows(
         wasReached = false;
       };
       socket.once('timeout', () => socket.destroy(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' })));
-      return socket.once('error', failed).once('connect', () => {
-        socket.off('error', failed).setTimeout(0);
+      return socket.once('error', onFailure).once('connect', () => {
+        socket.off('error', onFailure).setTimeout(0);
         wasReached = true;
       });
     });

@@ -47,7 +47,7 @@ export class PairMemory<Kept> {
   #slotOf(first: number, second: number): number {
     const slots = this.#slots;
     const mask = slots.length / wordsInSlot - 1;
-    let slot = mixed(first, second) & mask;
+    let slot = hashPair(first, second) & mask;
     for (;;) {
       const at = slot * wordsInSlot;
       if (slots[at + 2] === 0 || (slots[at] === first && slots[at + 1] === second)) return at;
@@ -65,7 +65,7 @@ export class PairMemory<Kept> {
 }
 
 /** Part numbers are small and in a row; their products with odd numbers differ in the low bits, too. */
-function mixed(first: number, second: number): number {
+function hashPair(first: number, second: number): number {
   const product = Math.imul(first, 0x9e3779b1) ^ Math.imul(second, 0x85ebca6b);
   return product ^ (product >>> 15);
 }

@@ -69,13 +69,15 @@ class RenamedStates {
     const after = state.slice();
     for (let place = 0; place < layout.nodes; place += 1) {
       const to = known.newNumberOf[place]!;
-      after[to] = remembered(known.nodes[place]!, state[place]!, (number) => this.#node(known, place, number));
+      after[to] = recallOrCompute(known.nodes[place]!, state[place]!, (number) => this.#node(known, place, number));
       const inbox = state[layout.inboxAt(place)]!;
-      after[layout.inboxAt(to)] = remembered(known.inboxes, inbox, (number) => this.#inbox(known, number));
+      after[layout.inboxAt(to)] = recallOrCompute(known.inboxes, inbox, (number) => this.#inbox(known, number));
     }
     for (let index = 0; index < layout.properties; index += 1) {
       const at = layout.propertyAt(index);
-      after[at] = remembered(known.properties[index]!, state[at]!, (number) => this.#property(known, index, number));
+      after[at] = recallOrCompute(known.properties[index]!, state[at]!, (number) =>
+        this.#property(known, index, number),
+      );
     }
     const side = layout.cutOf(state);
     if (side !== 0) layout.setCut(after, renamedSide(side, known.newNumberOf));
@@ -85,7 +87,7 @@ class RenamedStates {
   /** A signature of a node that ignores names: its chart state and the amount of pending work. */
   look(state: CheckedState, place: number): number {
     const { layout, inboxes } = this.#system;
-    const shape = remembered(this.#looks[place]!, state[place]!, (number) => this.#shape(place, number));
+    const shape = recallOrCompute(this.#looks[place]!, state[place]!, (number) => this.#shape(place, number));
     const waiting = inboxes.framesOf(state[layout.inboxAt(place)]!).length;
     return shape * 0x1_0000 + waiting;
   }
@@ -161,7 +163,7 @@ function withTimersInOrder(persisted: Value): Value {
   return { ...persisted, context: { ...context, timers } };
 }
 
-function remembered(memory: Memory, number: number, work: (number: number) => number): number {
+function recallOrCompute(memory: Memory, number: number, work: (number: number) => number): number {
   let renamed = memory.get(number);
   if (renamed === undefined) memory.set(number, (renamed = work(number)));
   return renamed;

@@ -10,9 +10,9 @@ import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
 
 /** A list or a Set of nodes in id order. */
-function sorted(nodes: Value): Value {
+function sortNodes(nodes: Value): Value {
   if (Array.isArray(nodes)) return inIdOrder(nodes as NodeId[]);
-  return isRecord(nodes) && nodes['$rich'] === 'Set' ? { ...nodes, items: sorted(nodes['items'] ?? null) } : nodes;
+  return isRecord(nodes) && nodes['$rich'] === 'Set' ? { ...nodes, items: sortNodes(nodes['items'] ?? null) } : nodes;
 }
 
 export class ValueRenaming {
@@ -42,7 +42,7 @@ export class ValueRenaming {
     return Object.fromEntries(
       Object.entries(map).map(([key, value]) => {
         const renamed = this.of(value);
-        return [this.#text(key), this.#setsOfNodes.has(key) ? sorted(renamed) : renamed];
+        return [this.#text(key), this.#setsOfNodes.has(key) ? sortNodes(renamed) : renamed];
       }),
     );
   }

@@ -107,7 +107,7 @@ function holdsPrivate(value: Value): boolean {
   return isPrivateRef(value) || Object.values(value).some(holdsPrivate);
 }
 
-const undecided = (why: string): PropertyOutcome => ({
+const undecidedOutcome = (why: string): PropertyOutcome => ({
   applies: true,
   holds: false,
   isUndecided: true,
@@ -135,9 +135,9 @@ function judge(model: HistoryModel, { ended, open, cut }: History): PropertyOutc
     if (worst !== undefined) return outcomeOfViolation(model, worst, doubtsAbout(model, calls, worst));
   } catch (error) {
     if (!(error instanceof HistoryRefused)) throw error;
-    return undecided(error.message);
+    return undecidedOutcome(error.message);
   }
-  if (cut !== '') return undecided(cut);
+  if (cut !== '') return undecidedOutcome(cut);
   return ended.some(({ end }) => end?.isDeclined === false) ? satisfied : irrelevant;
 }
 

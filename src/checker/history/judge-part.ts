@@ -11,16 +11,16 @@ import { Items } from './items.ts';
 /** Undefined if the calls are linearizable. The plain search may take `answerSteps` steps for one answer. */
 export function judgePart(model: HistoryModel, calls: readonly Call[], answerSteps: number): JudgedPart | undefined {
   const items = itemsIn(model, calls);
-  if (items === undefined) return searched(model, calls, answerSteps);
+  if (items === undefined) return judgeBySearch(model, calls, answerSteps);
   const machine = model.newMachine();
   if (hasGuessedOrder(machine, calls, items)) return undefined;
-  const brief = searched(model, calls, firstAnswerSteps);
+  const brief = judgeBySearch(model, calls, firstAnswerSteps);
   if (brief?.violation.isProven !== false) return brief;
   const last = firstUnguessed(machine, calls, items);
   const known = callsUpTo(calls, last.end!.rank);
   const judged =
     unlessModelThrows(() => findProjectedViolation({ model, calls: known, items }, last)) ??
-    searched(model, calls, answerSteps);
+    judgeBySearch(model, calls, answerSteps);
   if (judged?.violation.isProven !== false || judged.violation.unexplained.ended >= last.end!.rank) return judged;
   // The guesses came further than the plain search, so theirs is the answer to look at.
   const operations = operationsOf(judged.machine, known);
@@ -28,7 +28,7 @@ export function judgePart(model: HistoryModel, calls: readonly Call[], answerSte
   return unexplained ? { ...judged, violation: { ...judged.violation, unexplained, operations, last } } : judged;
 }
 
-function searched(model: HistoryModel, calls: readonly Call[], answerSteps: number): JudgedPart | undefined {
+function judgeBySearch(model: HistoryModel, calls: readonly Call[], answerSteps: number): JudgedPart | undefined {
   const machine = model.newMachine();
   const violation = firstViolation(machine, calls, answerSteps);
   return violation && { machine, calls, violation };

@@ -34,7 +34,7 @@ export function ownModel(model: SequentialModel, offered: OperationsByName): His
     newMachine: () => new OwnMachine(model, offered),
     ...(partition && { newUnpartitioned: () => new OwnMachine({ ...model, overwrites: [] }, offered) }),
     newCopy() {
-      const state = copied(model.state);
+      const state = copyValue(model.state);
       return (call) => unlessMalformed(call, () => applyTo(state, model, call));
     },
     argumentWords: ({ name, input }) =>
@@ -47,7 +47,7 @@ export function ownModel(model: SequentialModel, offered: OperationsByName): His
   };
 }
 
-const inputOf = ({ input }: Call): unknown => copied(fromPlain(input));
+const inputOf = ({ input }: Call): unknown => copyValue(fromPlain(input));
 
 const applyWords = (name: string): string => `\`apply.${name}\` of the sequential model`;
 
@@ -78,7 +78,7 @@ class OwnMachine implements Machine {
   constructor(model: SequentialModel, offered: OperationsByName) {
     this.#model = model;
     this.#offered = offered;
-    this.start = this.#keep(copied(model.state));
+    this.start = this.#keep(copyValue(model.state));
   }
 
   behavioursOf(calls: readonly Call[]): Behaviour[] {
@@ -103,14 +103,14 @@ class OwnMachine implements Machine {
     this.#repeatAnswers();
     // Data outside the state may be left from an earlier history, and show only when other calls change it.
     for (const call of calls.slice(-repeatedAnswersMax).toReversed()) {
-      unlessMalformed({ ...call, end: null }, () => applyTo(copied(this.#model.state), this.#model, call));
+      unlessMalformed({ ...call, end: null }, () => applyTo(copyValue(this.#model.state), this.#model, call));
     }
     this.#repeatAnswers();
   }
 
   #repeatAnswers(): void {
     for (const { call, before, after } of this.#latest.toReversed()) {
-      const draft = copied(this.#states.get(before));
+      const draft = copyValue(this.#states.get(before));
       const returned = applyTo(draft, this.#model, call);
       const isSameResult = this.#model.unchecked?.includes(call.name) === true || tokenOf(returned) === after.result;
       if (isSameResult && shortened(textOf(draft, 'in order')) === after.state) continue;
@@ -137,7 +137,7 @@ class OwnMachine implements Machine {
     const { name } = call;
     const { overwrites = [], unchecked = [] } = this.#model;
     const what = applyWords(name);
-    const draft = copied(this.#states.get(before));
+    const draft = copyValue(this.#states.get(before));
     const returned = applyTo(draft, this.#model, call);
     const state = this.#keep(draft);
     const result = tokenOf(unchecked.includes(name) ? null : returned);
@@ -164,16 +164,16 @@ class OwnMachine implements Machine {
 }
 
 /** A deep copy that shares its texts, unlike `structuredClone`. */
-function copied(value: unknown): unknown {
+function copyValue(value: unknown): unknown {
   if (!isObject(value)) return value;
-  if (Array.isArray(value)) return value.map(copied);
-  if (value instanceof Map) return new Map([...value].map(([key, part]) => [copied(key), copied(part)]));
-  if (value instanceof Set) return new Set([...value].map(copied));
+  if (Array.isArray(value)) return value.map(copyValue);
+  if (value instanceof Map) return new Map([...value].map(([key, part]) => [copyValue(key), copyValue(part)]));
+  if (value instanceof Set) return new Set([...value].map(copyValue));
   if (ArrayBuffer.isView(value)) return structuredClone(value);
   if (!isRecord(value)) {
     throw new UserMistake(
       `the state of the sequential model holds ${describeValue(value)}: use plain objects, Map or Set`,
     );
   }
-  return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, copied(part)]));
+  return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, copyValue(part)]));
 }

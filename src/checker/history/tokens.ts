@@ -34,10 +34,12 @@ export function textOf(value: unknown, entries: 'sorted' | 'in order'): string {
     return `${value instanceof Uint8Array ? '' : `${value.constructor.name} `}0x${toHex(bytes.subarray(0, 8))}${rest}`;
   }
   const inner = (part: unknown): string => textOf(part, entries);
-  const listed = (parts: string[]): string => (entries === 'sorted' ? parts.sort() : parts).join(', ');
+  const joinEntries = (parts: string[]): string => (entries === 'sorted' ? parts.sort() : parts).join(', ');
   if (Array.isArray(value)) return `[${value.map(inner).join(', ')}]`;
-  if (value instanceof Set) return `Set {${listed([...value].map(inner))}}`;
-  if (value instanceof Map) return `Map {${listed([...value].map(([key, part]) => `${inner(key)}: ${inner(part)}`))}}`;
+  if (value instanceof Set) return `Set {${joinEntries([...value].map(inner))}}`;
+  if (value instanceof Map) {
+    return `Map {${joinEntries([...value].map(([key, part]) => `${inner(key)}: ${inner(part)}`))}}`;
+  }
   const fields = Object.entries(value).filter(([, part]) => part !== undefined);
-  return `{${listed(fields.map(([key, part]) => `${/^\w+$/u.test(key) ? key : inner(key)}: ${inner(part)}`))}}`;
+  return `{${joinEntries(fields.map(([key, part]) => `${/^\w+$/u.test(key) ? key : inner(key)}: ${inner(part)}`))}}`;
 }

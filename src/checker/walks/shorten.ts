@@ -52,13 +52,13 @@ export class Shortening {
   #attempt(marks: readonly Mark[]): void {
     if (marks.length === this.trail.marks.length) return;
     const substitutions = this.#substitutions;
-    let taken = this.#follow(marks, true);
-    if (this.#substitutions > substitutions) taken ??= this.#follow(marks, false);
+    let taken = this.#follow(marks, { isLoose: true });
+    if (this.#substitutions > substitutions) taken ??= this.#follow(marks, { isLoose: false });
     if (taken !== undefined) this.trail = { ...this.trail, marks: taken };
   }
 
   /** With `isLoose`, a message stands for one of its kind whose terms or counters have changed. */
-  #follow(marks: readonly Mark[], isLoose: boolean): Mark[] | undefined {
+  #follow(marks: readonly Mark[], { isLoose }: { readonly isLoose: boolean }): Mark[] | undefined {
     const { model, firstStates } = this.#instances.take();
     const property = model.properties[this.#property]!;
     const taken: Mark[] = [];

@@ -40,7 +40,7 @@ export function successorOf(model: AnyModel, state: unknown, action: unknown): u
 /** Whether two actions of a model of actors, which may be different objects, do the same in a state. */
 function isSameAction(model: AnyModel, state: unknown, a: unknown, b: unknown): boolean {
   if (model.actionText(a) !== model.actionText(b)) return false;
-  const fingerprints = new Fingerprints(model, false);
+  const fingerprints = new Fingerprints(model);
   const [first, second] = [a, b].map((action) => {
     const next = model.next(state, action);
     if (next === null) return '';

@@ -67,13 +67,16 @@ async function networkOf(configuration: NodeConfiguration, variables: Environmen
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') throw refusalOf(read);
   const peers = isStrangerId(id) ? [{ id, publicKey: await refusingFiles(() => strangersKey(data)) }] : read.peers;
-  return { nodes: listed(peers, loaded.scenario.name, loaded.available.roles), machines: loaded.scenario.machines };
+  return {
+    nodes: toListedNodes(peers, loaded.scenario.name, loaded.available.roles),
+    machines: loaded.scenario.machines,
+  };
 }
 
 /** No roster lists a stranger. Its key is empty if its folder is lost. */
 function strangersKey(data: string): Uint8Array {
   if (!existsSync(join(data, identityFileName))) return new Uint8Array();
-  return ed25519Node.signerOf(openIdentity(data, {}, true)).publicKey;
+  return ed25519Node.signerOf(openIdentity(data, {}, { hasLived: true })).publicKey;
 }
 
 /** A site that has joined has no scenario of its own, and plays a built-in role. */
@@ -81,10 +84,10 @@ async function joinedNetwork(roster: string): Promise<ListedNode[]> {
   const read = await readRoster(roster, {});
   if (read.kind === 'refused') throw refusalOf({ problems: [noScenario, ...read.problems] });
   const builtIn = (await loadSystems(systems)).flatMap(({ roles }) => roles);
-  return listed(read.peers, 'submitted', new Map(builtIn.map((role) => [role.name, role])));
+  return toListedNodes(read.peers, 'submitted', new Map(builtIn.map((role) => [role.name, role])));
 }
 
-function listed(peers: readonly KeyedNode[], name: string, definitions: Registry['roles']): ListedNode[] {
+function toListedNodes(peers: readonly KeyedNode[], name: string, definitions: Registry['roles']): ListedNode[] {
   const roles = peers.map(({ id }) => parseNodeId(id)!.role);
   const counts = Map.groupBy(roles, (role) => role);
   return peers.map(({ id, publicKey }, index) => {

@@ -143,7 +143,9 @@ export async function restore(
     await refusingFiles(async () => {
       for (const { data, publicKey } of chosen) {
         unlocks.push(lockEmptyFolder(data, backedUpFiles));
-        if (existsSync(join(data, identityFileName))) openIdentity(data, { publicKey: fromHex(publicKey) }, true);
+        if (existsSync(join(data, identityFileName))) {
+          openIdentity(data, { publicKey: fromHex(publicKey) }, { hasLived: true });
+        }
       }
       if (isWhole) restoreFolderFiles(places[0]!, keys, terminal.words);
       for (const { data } of chosen) beginRestore(data, backedUpFiles);
@@ -154,7 +156,7 @@ export async function restore(
         const files = { [backupTimeName]: markOf(backedUp), ...copy.files };
         await fillFolder(data, { ...copy, stored, files }, livesAt(backedUp, nowMs), backedUpFiles);
         // The key comes last: with a key and nothing else, a node would take itself for a new one.
-        openIdentity(data, { secret: copy.secret, publicKey: fromHex(publicKey) }, false);
+        openIdentity(data, { secret: copy.secret, publicKey: fromHex(publicKey) }, { hasLived: false });
       }
       for (const { data } of chosen) endRestore(data);
       for (const { node, data, rule, backedUp } of chosen) {

@@ -18,14 +18,14 @@ export class IssuedValues {
   #isIssued = new Map<string, boolean>();
 
   noteInput(input: ValueMap): void {
-    this.#note(input, false);
+    this.#note(input, { isIssued: false });
   }
 
   noteResult(result: unknown): void {
-    this.#note(result, true);
+    this.#note(result, { isIssued: true });
   }
 
-  #note(whole: unknown, isIssued: boolean): void {
+  #note(whole: unknown, { isIssued }: { readonly isIssued: boolean }): void {
     for (const value of listLeaves(whole)) {
       if (!this.#isIssued.has(value) && this.#isIssued.size < valuesMax) this.#isIssued.set(value, isIssued);
     }

@@ -85,16 +85,16 @@ export function admitted(definition: OperationDefinition, input: ValueMap): Valu
 
 /** A plain input as a scenario writes it. Maps are lists of pairs, which keep their order. */
 export const writtenInput = (input: ValueMap): ValueMap =>
-  mapFields(input, (field) => shortened(toJsonForm(undefined, fromPlain(field))));
+  mapFields(input, (field) => shortenValue(toJsonForm(undefined, fromPlain(field))));
 
-function shortened(value: Value): Value {
-  if (Array.isArray(value)) return value.map(shortened);
+function shortenValue(value: Value): Value {
+  if (Array.isArray(value)) return value.map(shortenValue);
   if (typeof value !== 'string' && !(value instanceof Uint8Array)) {
-    return isRecord(value) ? mapFields(value, shortened) : value;
+    return isRecord(value) ? mapFields(value, shortenValue) : value;
   }
   const period = value.length > 2 * patternLengthMax ? periodOf(value) : undefined;
   if (period === undefined) return typeof value === 'string' ? value : { $bytes: toHex(value) };
-  return { $repeat: shortened(value.slice(0, period)), size: writeQuantity(value.length, dimensions.size) };
+  return { $repeat: shortenValue(value.slice(0, period)), size: writeQuantity(value.length, dimensions.size) };
 }
 
 function periodOf(value: string | Uint8Array): number | undefined {

@@ -12,11 +12,11 @@ export const powerOff = defineFault({
   lasts: 'restart',
   strike: ({ restartAfterUs }, node, nodes) => nodes.killNode(node, 'powerOff', restartAfterUs),
   endsLives: true,
-  weaker: { plainer: (effect) => [...plainerStops(effect), killed(effect)] },
+  weaker: { plainer: (effect) => [...plainerStops(effect), asKill(effect)] },
   drawn: [{ name: 'powerOff', number: 2, begins: 'by observation too', draw: ({ who }) => ({ who }) }],
   liveRefusal: (_effect, world) =>
     world === 'memory' ? 'nodes of one process cannot lose their power one by one; say kill' : undefined,
   needsOwnProcess: true,
 });
 
-const killed = (effect: StopEffect): StopEffect => ({ ...effect, kind: 'kill' });
+const asKill = (effect: StopEffect): StopEffect => ({ ...effect, kind: 'kill' });

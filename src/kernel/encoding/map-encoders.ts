@@ -98,14 +98,14 @@ function sourceOf(sample: ValueMap, keys: readonly string[]): string {
   const head = (): number => putHead(scratch, 0, major.map, keys.length);
   const fields = keys.map(
     (key, index) =>
-      `${copying(putAscii(scratch, index === 0 ? head() : 0, key))} ${fieldSource(`v${index}`, key, sample[key])}`,
+      `${generateCopyCode(putAscii(scratch, index === 0 ? head() : 0, key))} ${fieldSource(`v${index}`, key, sample[key])}`,
   );
   return `return function encodeMap(target, at, map, depth) {
     ${keys.map((key, index) => `const v${index} = map.${key}; if (v${index} === undefined) return -1;`).join('\n')}
     if (map.constructor !== Object || Object.getPrototypeOf(map) !== Object.prototype) return -1;
     ${keys.includes('blob') ? 'target.mayNameBlobs = true;' : ''}
     let view = target.numbers;
-    ${keys.length === 0 ? copying(head()) : fields.join('\n')}
+    ${keys.length === 0 ? generateCopyCode(head()) : fields.join('\n')}
     return at;
   }`;
 }
@@ -121,7 +121,7 @@ function fieldSource(name: string, key: string, sample: Value | undefined): stri
   }
   if (typeof sample !== 'string') return any;
   const isTag = (key === 'kind' || key === 'type') && isPlainIdentifier(sample);
-  if (isTag) return `if (${name} === '${sample}') { ${copying(putAscii(scratch, 0, sample))} } else ${any}`;
+  if (isTag) return `if (${name} === '${sample}') { ${generateCopyCode(putAscii(scratch, 0, sample))} } else ${any}`;
   return `if (typeof ${name} === 'string') { at = target.putText(at, ${name}); view = target.numbers; } else ${any}`;
 }
 
@@ -131,7 +131,7 @@ const scratch = new DataView(new ArrayBuffer(nameBytesMax + 16));
  * Source code that writes the first `bytes` of `scratch` as float64 literals. The two high bytes of each are ASCII, so
  * no literal is a NaN, whose bits could change.
  */
-function copying(bytes: number): string {
+function generateCopyCode(bytes: number): string {
   scratch.setFloat64(bytes, padding);
   let source = '';
   for (let at = 0; at < bytes; at += 8) {

@@ -100,7 +100,7 @@ const rememberedMs = 600_000;
 /** How many entries a new caller examines for a place in a full table. */
 const examinedMax = 8;
 
-const refused = (reason: GateReason, retryAfterMs: number): GateRefusal => ({
+const refuse = (reason: GateReason, retryAfterMs: number): GateRefusal => ({
   kind: 'refused',
   reason,
   code: codes[reason],
@@ -164,7 +164,7 @@ class Callers {
 }
 
 const listingOf = ({ listed }: Caller, nowMs: number): GateRefusal | undefined =>
-  listed !== undefined && nowMs < listed.untilMs ? refused(listed.as, listed.untilMs - nowMs) : undefined;
+  listed !== undefined && nowMs < listed.untilMs ? refuse(listed.as, listed.untilMs - nowMs) : undefined;
 
 type CallerState = Pick<Caller, 'visits' | 'seenMs'> & {
   readonly requests: BucketState | null;
@@ -217,16 +217,16 @@ export class AdmissionGate {
       ['addressRate', address?.requests],
     ] as const;
     const exceeded = rates.find(([, bucket]) => bucket !== undefined && bucket.waitMs > waitMsMax);
-    const tooMany = listing ?? (exceeded && refused(exceeded[0], exceeded[1]!.waitMs - waitMsMax));
+    const tooMany = listing ?? (exceeded && refuse(exceeded[0], exceeded[1]!.waitMs - waitMsMax));
     if (tooMany !== undefined) {
       if (request.isForgiven !== true) this.#offend(own);
       return listingOf(own, this.#nowMs) ?? tooMany;
     }
     const waitMs = Math.max(own.requests?.borrow() ?? 0, address?.requests?.borrow() ?? 0);
     const pressed = this.#pressedBucket(request, address ?? own);
-    if (pressed === 'none' || (pressed?.waitMs ?? 0) > waitMsMax) return refused(request.pressure!, retryMs.pressure);
+    if (pressed === 'none' || (pressed?.waitMs ?? 0) > waitMsMax) return refuse(request.pressure!, retryMs.pressure);
     let held = request.isJob === true ? 1 : 0;
-    if (jobs !== null && held > 0 && own.jobs >= jobs) return refused('jobs', retryMs.jobs);
+    if (jobs !== null && held > 0 && own.jobs >= jobs) return refuse('jobs', retryMs.jobs);
     own.jobs += held;
     const release = (): void => {
       own.jobs -= held;

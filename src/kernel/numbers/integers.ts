@@ -13,16 +13,16 @@ const wideBytes = 32;
 const wideMax = (1n << 256n) - 1n;
 const safeMax = BigInt(Number.MAX_SAFE_INTEGER);
 
-const widened = (bytes: Uint8Array): bigint => BigInt(`0x${toHex(bytes)}`);
+const bigIntOfBytes = (bytes: Uint8Array): bigint => BigInt(`0x${toHex(bytes)}`);
 
 export function isUnsigned(value: unknown): value is Unsigned {
   if (typeof value === 'number') return Number.isSafeInteger(value) && value >= 0;
-  return value instanceof Uint8Array && value.length === wideBytes && widened(value) > safeMax;
+  return value instanceof Uint8Array && value.length === wideBytes && bigIntOfBytes(value) > safeMax;
 }
 
 export function toBigInt(value: Unsigned): bigint {
   assert(isUnsigned(value), 'an unsigned integer expected: check values from outside with isUnsigned');
-  return typeof value === 'number' ? BigInt(value) : widened(value);
+  return typeof value === 'number' ? BigInt(value) : bigIntOfBytes(value);
 }
 
 /** Undefined if the value is negative, or too large for an `Unsigned`. */

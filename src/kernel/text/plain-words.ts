@@ -35,10 +35,10 @@ export function printableJson(value: unknown): string {
 
 /** Escapes non-printing characters in text that has them only inside double quotes, such as JSON and YAML. */
 export function escapedIn(quoted: string): string {
-  return isPlainAscii.test(quoted) ? quoted : quoted.split('\n').map(escaped).join('\n');
+  return isPlainAscii.test(quoted) ? quoted : quoted.split('\n').map(escapeUnprintable).join('\n');
 }
 
-const escaped = (text: string): string =>
+const escapeUnprintable = (text: string): string =>
   text.replaceAll(unprintable, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 /** Whether every character of a text is printable. */

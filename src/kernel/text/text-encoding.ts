@@ -74,7 +74,7 @@ export function requireText(
 }
 
 /** Always streams, because some releases of Node otherwise read Windows-1252 as Latin-1, which has no € or “. */
-export function* decodePieces(bytes: Uint8Array, encoding: string, isStrict = false): Generator<string> {
+export function* decodePieces(bytes: Uint8Array, encoding: string, { isStrict = false } = {}): Generator<string> {
   const decoder = new TextDecoder(encoding, { fatal: isStrict });
   for (let at = 0; at < bytes.length; at += pieceBytes) {
     const piece = decoder.decode(bytes.subarray(at, at + pieceBytes), { stream: true });
@@ -90,7 +90,7 @@ const hasUndefinedByte = (text: string, encoding: string): boolean =>
 function findOddPiece(bytes: Uint8Array, encoding: string): number | undefined {
   let offset = 0;
   try {
-    for (const piece of decodePieces(bytes, encoding, true)) {
+    for (const piece of decodePieces(bytes, encoding, { isStrict: true })) {
       if (hasUndefinedByte(piece, encoding)) return offset;
       offset += pieceBytes;
     }

@@ -9,8 +9,8 @@ function isPlainObject(value: object): boolean {
 }
 
 /** A new array or object with `change` applied to each part. Bytes are copied, and instances of classes are kept. */
-function mapped<Given>(value: Given, change: (part: unknown) => unknown): Given;
-function mapped(value: unknown, change: (part: unknown) => unknown): unknown {
+function mapParts<Given>(value: Given, change: (part: unknown) => unknown): Given;
+function mapParts(value: unknown, change: (part: unknown) => unknown): unknown {
   // Buffer's own `slice` shares its memory.
   if (value instanceof Uint8Array) return Uint8Array.prototype.slice.call(value);
   if (Array.isArray(value)) return value.map(change);
@@ -30,12 +30,12 @@ export const copyOf = <Given>(value: Given): Given => copyAt(value, 0);
 
 function copyAt<Given>(value: Given, depth: number): Given {
   if (typeof value !== 'object' || depth > limits.valueDepthMax) return value;
-  return mapped(value, (part) => copyAt(part, depth + 1));
+  return mapParts(value, (part) => copyAt(part, depth + 1));
 }
 
 /** A deep copy that shares the frozen parts. */
 export function copyOfUnfrozen<Given>(value: Given): Given {
-  return !isObject(value) || Object.isFrozen(value) ? value : mapped(value, copyOfUnfrozen);
+  return !isObject(value) || Object.isFrozen(value) ? value : mapParts(value, copyOfUnfrozen);
 }
 
 /** An event with a copy of the data that its sender, a disk or a cache of results may hold too. */
@@ -146,7 +146,7 @@ export function freezeWithOwnBytes<Given>(value: Given, field: string): Given {
 
 /** Copies the bytes of a frozen value, and the arrays and objects that lead to them. */
 export function withOwnBytes<Given>(value: Given): Given {
-  return holdsBytes(value) ? mapped(value, withOwnBytes) : value;
+  return holdsBytes(value) ? mapParts(value, withOwnBytes) : value;
 }
 
 /** A BigInt may stay in a chart's state, as long as nothing encodes it. */

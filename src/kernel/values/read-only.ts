@@ -6,7 +6,7 @@ import { fromPlain, isPlainMap, isRecord, isSet, isTypedArray, statePartOf, type
 export const readOnlyError = (what: string): TypeError => new TypeError(`this ${what} is read-only`);
 
 /** `Object.freeze` does not stop the methods of a Map or Set, so a frozen one gets a prototype that does. */
-function refusing({ name, prototype }: MapConstructor | SetConstructor): object {
+function createReadOnlyPrototype({ name, prototype }: MapConstructor | SetConstructor): object {
   const value = (): never => {
     throw readOnlyError(name);
   };
@@ -15,8 +15,8 @@ function refusing({ name, prototype }: MapConstructor | SetConstructor): object 
   return Object.create(prototype, Object.fromEntries(descriptors));
 }
 
-const frozenMapPrototype = refusing(Map);
-const frozenSetPrototype = refusing(Set);
+const frozenMapPrototype = createReadOnlyPrototype(Map);
+const frozenSetPrototype = createReadOnlyPrototype(Set);
 
 /** Whether a frozen value differs from its plain form. */
 export function isRich(value: unknown): boolean {

@@ -225,7 +225,7 @@ export function toNearestNumber(value: Value | undefined): number | undefined {
 function richAt(value: unknown, depth: number): unknown {
   if (typeof value !== 'object' || value === null || depth > walkDepthMax) return value;
   if (knownConstant(value) !== undefined) return value;
-  return isTagged(value) ? (untagged(value, depth) ?? value) : withParts(value, richAt, depth);
+  return isTagged(value) ? (richOfTagged(value, depth) ?? value) : withParts(value, richAt, depth);
 }
 
 const isTagged = (value: unknown): value is ValueMap => isRecord(value) && value['$rich'] !== undefined;
@@ -240,7 +240,7 @@ export function bigIntOf(digits: unknown): bigint | undefined {
  * Rebuilds the Map, Set, BigInt, typed array or escaped object that a `$rich` tag encodes, or undefined if it is
  * malformed.
  */
-function untagged(tagged: ValueMap, depth: number): unknown {
+function richOfTagged(tagged: ValueMap, depth: number): unknown {
   if (Object.keys(tagged).length !== 2) return richAt(flatFormOf(tagged), depth);
   const { $rich: tag, entries, items, digits, bytes } = tagged;
   if (tag === 'BigInt') return bigIntOf(digits);

@@ -47,8 +47,8 @@ export function timelineLines(timeline: CallTimeline | undefined): string[] {
   const columnOf = (place: number): number => Math.round(place * Math.min(4, barColumnsMax / last));
   // The checker has no clocks.
   const hasTimes = calls.some(({ endedAt }) => (endedAt ?? 0) > 0);
-  const spans = padded(calls.map((call) => (hasTimes ? `${describeCallSpan(call)}  ` : '')));
-  const callers = padded(calls.map(({ client, node }) => `${fitted(client, 10)} at ${fitted(node, 16)}`));
+  const spans = padCells(calls.map((call) => (hasTimes ? `${describeCallSpan(call)}  ` : '')));
+  const callers = padCells(calls.map(({ client, node }) => `${cutOutMiddle(client, 10)} at ${cutOutMiddle(node, 16)}`));
   const lines = calls.map(({ from, to, outcome, words }, index) => {
     const stroke = strokes[outcome];
     const bar = `${' '.repeat(columnOf(from))}${stroke[0]}`.padEnd(columnOf(to), stroke[1]) + stroke[2];
@@ -78,22 +78,22 @@ export function reasonAndTimeline(because: string): [reason: string, ...timeline
 function fittedCall(words: string, lengthMax: number): string {
   const arrow = ' → ';
   const end = words.indexOf(`)${arrow}`) + 1;
-  if (end === 0) return fitted(words, lengthMax);
+  if (end === 0) return cutOutMiddle(words, lengthMax);
   const call = printable(words.slice(0, end));
   const room = Math.max(2, lengthMax - arrow.length);
-  const result = fitted(words.slice(end + arrow.length), Math.max(room >> 1, room - call.length));
-  return fitted(call, room - result.length) + arrow + result;
+  const result = cutOutMiddle(words.slice(end + arrow.length), Math.max(room >> 1, room - call.length));
+  return cutOutMiddle(call, room - result.length) + arrow + result;
 }
 
 /** Cuts out the middle, because names and numbers often differ only at their ends. */
-function fitted(text: string, lengthMax: number): string {
+function cutOutMiddle(text: string, lengthMax: number): string {
   const whole = printable(text);
   if (whole.length <= lengthMax) return whole;
   const end = whole.slice(whole.length - (lengthMax >> 1)).toWellFormed();
   return abridged(whole, lengthMax - end.length) + end;
 }
 
-function padded(cells: readonly string[]): string[] {
+function padCells(cells: readonly string[]): string[] {
   const width = Math.max(...cells.map(({ length }) => length));
   return cells.map((cell) => cell.padEnd(width));
 }

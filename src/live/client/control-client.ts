@@ -82,7 +82,7 @@ const attemptsMax = 4;
 const classOfCode = { RATE_LIMITED: RateLimited, QUOTA_EXCEEDED: QuotaExceeded, BACKPRESSURE: Backpressure };
 
 /** Leaves out the fields that the schema does not know. */
-const decoded = <Source extends Schema.Top>(schema: Source, value: unknown): Source['Type'] | undefined =>
+const tryDecode = <Source extends Schema.Top>(schema: Source, value: unknown): Source['Type'] | undefined =>
   Option.getOrUndefined(Schema.decodeUnknownOption(Schema.toType(schema))(value));
 
 /**
@@ -161,7 +161,7 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
     const text = await this.#textOf('POST', operationsPath + name, body, options);
     const schema = Schema.Struct({ result: definition?.result ?? Schema.Unknown });
     const value = jsonToValue(text);
-    const answer = decoded(schema, value) ?? decoded(schema, fromJsonForm(schema, value));
+    const answer = tryDecode(schema, value) ?? tryDecode(schema, fromJsonForm(schema, value));
     if (answer === undefined) throw new BadAnswer(this.address);
     return answer.result as ResultOf<Operations[Name]>;
   }
@@ -176,7 +176,7 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
   }
 
   #checked<Source extends Schema.Top>(schema: Source, text: string): Source['Type'] {
-    const answer = decoded(schema, jsonToValue(text));
+    const answer = tryDecode(schema, jsonToValue(text));
     if (answer === undefined) throw new BadAnswer(this.address);
     return answer;
   }
@@ -197,9 +197,9 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
 
   #errorOf({ status, retryAfter = '', text }: Answer): Refused | Unwell {
     const value = jsonToValue(text);
-    const health = status === 503 ? decoded(healthSchema, value) : undefined;
+    const health = status === 503 ? tryDecode(healthSchema, value) : undefined;
     if (health !== undefined) return new Unwell(this.address, health);
-    const problem = decoded(problemSchema, value);
+    const problem = tryDecode(problemSchema, value);
     const retryAfterMs = /^\d{1,9}$/u.test(retryAfter) ? 1_000 * Number(retryAfter) : undefined;
     const answer = { address: this.address, status, problem, retryAfterMs };
     const code = problem?.code as RefusalCode;

@@ -78,7 +78,7 @@ export class Unwell extends NodeApiError {
 
   constructor(address: string, { checks }: Health) {
     super(
-      `${address} fails the checks: ${shown(
+      `${address} fails the checks: ${shortenForMessage(
         checks
           .filter(({ passes }) => !passes)
           .map(({ name }) => name)
@@ -121,7 +121,7 @@ export class Refused extends NodeApiError {
   readonly retryAfterMs: number | undefined;
 
   constructor({ address, status, problem, retryAfterMs }: RefusingAnswer) {
-    const words = problem === undefined ? `it answered with status ${status}` : shown(problem.message);
+    const words = problem === undefined ? `it answered with status ${status}` : shortenForMessage(problem.message);
     super(`${address} refused: ${words}`, status >= 500 && problem?.code !== ('BACKPRESSURE' satisfies RefusalCode));
     this.status = status;
     this.code = problem?.code;
@@ -204,4 +204,4 @@ export class QuotaExceeded extends TryLater {}
  */
 export class Backpressure extends TryLater {}
 
-const shown = (text: string): string => printable(text.slice(0, 500).toWellFormed());
+const shortenForMessage = (text: string): string => printable(text.slice(0, 500).toWellFormed());

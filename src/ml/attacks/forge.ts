@@ -86,7 +86,7 @@ export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
     }
     case 'optimal-alie':
     case 'optimal-ipm':
-      return searched(attack, knowledge);
+      return forgeBySearch(attack, knowledge);
     case 'file':
       return withRows(forgeByFile(attack, knowledge));
     case 'worst-case':
@@ -169,7 +169,7 @@ function forgeByFile(attack: Extract<Attack, { name: 'file' }>, knowledge: Knowl
 
 type Searching = Extract<Attack, { search: string }>;
 
-function searched(attack: Searching, knowledge: Knowledge): Forged {
+function forgeBySearch(attack: Searching, knowledge: Knowledge): Forged {
   const rehearse = requireRehearsal(attack, knowledge);
   const honest = honestOf(attack, knowledge, attack.name === 'optimal-alie' ? 2 : 1);
   const { line, wide } = optimised(attack.name, honest, attack.evaluations, rehearse);

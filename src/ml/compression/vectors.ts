@@ -45,13 +45,13 @@ export function scaleAt(view: DataView, offset: number, levelMax: number): numbe
 }
 
 /** Two rounds of Wellons's integer hash lowbias32. */
-function scrambled(word: number): number {
+function scramble(word: number): number {
   const half = Math.imul(word ^ (word >>> 16), 0x7feb_352d);
   return Math.imul(half ^ (half >>> 15), 0x846c_a68b);
 }
 
 /** The counter of the first coordinate. Neighbouring seeds get distant counters. */
-export const counterOf = (seed: number): number => scrambled(scrambled(Math.floor(seed / 0x1_0000_0000) + 1) ^ seed);
+export const counterOf = (seed: number): number => scramble(scramble(Math.floor(seed / 0x1_0000_0000) + 1) ^ seed);
 
 /** A uniform number in [0, 1) with 16 bits, for the coordinate with this counter. */
-export const roundingNoise = (counter: number): number => (scrambled(counter) >>> 16) / 65_536;
+export const roundingNoise = (counter: number): number => (scramble(counter) >>> 16) / 65_536;

@@ -264,14 +264,16 @@ function keptRows(
     client,
     trainingRows,
   } = table;
-  const learned = outputs.map((at) => ({ at, gaps: gapsOf(cells.texts[at], predict === 'numbers') }));
+  const learned = outputs.map((at) => ({ at, gaps: gapsOf(cells.texts[at], { isNumeric: predict === 'numbers' }) }));
   const texts = table.prose.length > 0 ? listNeededTexts(features, predict) : [];
   const required = missing === 'fill' || texts.length > 0 ? learned : [...learned, ...features];
   const hasGapAt = (one: Pick<Feature, 'at' | 'gaps'>, row: number): boolean =>
     one.gaps.has(cells.texts[one.at]!.at(row));
   const inTests = required.filter(({ at }) => cells.texts[at] !== undefined);
   const needed =
-    client === undefined ? inTests : [...inTests, { at: client, gaps: gapsOf(cells.texts[client], false) }];
+    client === undefined
+      ? inTests
+      : [...inTests, { at: client, gaps: gapsOf(cells.texts[client], { isNumeric: false }) }];
   const rows: number[] = [];
   const gaps = new Map<string, number>();
   let firstGapLine = 0;

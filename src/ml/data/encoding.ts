@@ -80,8 +80,10 @@ function hasFittingFill({ kind, texts, fill }: FeatureReading): boolean {
 }
 
 function scalingOf(scale: Scale | undefined, stride: number = 1): Scaling {
-  const thinned = (values: Float64Array): number[] => [...values].filter((_, at) => at % stride === 0);
-  return scale === undefined ? null : { means: thinned(scale.means), deviations: thinned(scale.deviations) };
+  const takeEveryStride = (values: Float64Array): number[] => [...values].filter((_, at) => at % stride === 0);
+  return scale === undefined
+    ? null
+    : { means: takeEveryStride(scale.means), deviations: takeEveryStride(scale.deviations) };
 }
 
 /** Records how the samples were turned into a model's inputs and outputs: their shape, columns and scaling. */
@@ -130,7 +132,7 @@ export function parseEncoding(text: string | undefined): Encoding | undefined {
   return slots === inputs && hasPairs(features, pairs) && hasPairs(targets, outputs.length) ? value : undefined;
 }
 
-function lacking(names: readonly string[], among: readonly string[]): string[] {
+function listMissing(names: readonly string[], among: readonly string[]): string[] {
   const known = new Set(among);
   return names.filter((name) => !known.has(name));
 }
@@ -140,7 +142,7 @@ export function whyUnmatched(data: Encoding, model: Encoding): string | undefine
   if (data.predicts !== model.predicts) {
     return `the model predicts ${model.predicts}, and the data have ${data.predicts}`;
   }
-  const unknown = lacking(data.outputs, model.outputs);
+  const unknown = listMissing(data.outputs, model.outputs);
   if (unknown.length > 0 || (data.predicts === 'numbers' && data.outputs.length < model.outputs.length)) {
     const found = fewOf([...new Set([...unknown, ...data.outputs])]);
     return `the model's ${model.predicts} are ${fewOf(model.outputs)}, and those of the data ${found}`;
@@ -156,7 +158,7 @@ export function whyUnmatched(data: Encoding, model: Encoding): string | undefine
 }
 
 function whyColumnsUnmatched(data: readonly FeatureReading[], model: readonly FeatureReading[]): string | undefined {
-  const missing = lacking(namesOf(model), namesOf(data));
+  const missing = listMissing(namesOf(model), namesOf(data));
   if (missing.length > 0) return `the data lack, or leave out, the model's columns ${fewOf(missing)}`;
   const found = placedColumns(data);
   const repeatsNames = found.size < data.length;
@@ -169,7 +171,7 @@ function whyColumnsUnmatched(data: readonly FeatureReading[], model: readonly Fe
     if (hasNumbers !== takesNumbers) {
       return `the model takes ${takesNumbers ? 'numbers' : 'categories'} in column ${quoted(column)}`;
     }
-    const unknown = lacking(own.texts, texts);
+    const unknown = listMissing(own.texts, texts);
     if (unknown.length > 0) return `the model has no categories ${fewOf(unknown)} in column ${quoted(column)}`;
   }
   return undefined;
@@ -177,8 +179,8 @@ function whyColumnsUnmatched(data: readonly FeatureReading[], model: readonly Fe
 
 /** The model's names and the data's new ones, which first take the places of those that are gone. */
 function withNewNames(data: readonly string[], model: readonly string[]): string[] {
-  const added = lacking(data, model);
-  const successors = new Map(lacking(model, data).map((name, at) => [name, added[at] ?? name]));
+  const added = listMissing(data, model);
+  const successors = new Map(listMissing(model, data).map((name, at) => [name, added[at] ?? name]));
   return [...model.map((name) => successors.get(name) ?? name), ...added.slice(successors.size)];
 }
 
@@ -205,10 +207,10 @@ function fittedColumns(
   if (takesNewNames) names = inModelOrder(namesOf(data), names);
   else if (hasProse) names = withNewNames(namesOf(data), names).slice(0, model.length);
 
-  const notes = takesNewNames ? noteNewNames('columns', lacking(names, namesOf(model))) : [];
-  const surplus = lacking(namesOf(data), names);
+  const notes = takesNewNames ? noteNewNames('columns', listMissing(names, namesOf(model))) : [];
+  const surplus = listMissing(namesOf(data), names);
   if (surplus.length > 0) notes.push(`Columns that it has no weights for are left out: ${fewOf(surplus)}.`);
-  const gone = takesNewNames ? lacking(namesOf(model), names) : [];
+  const gone = takesNewNames ? listMissing(namesOf(model), names) : [];
   if (gone.length > 0) notes.push(`The data lack its columns ${fewOf(gone)}, so their weights are dropped.`);
 
   const columns = names.map((column): FeatureReading => {
@@ -216,7 +218,7 @@ function fittedColumns(
     const earlier = known.get(column) ?? own!;
     const takesCategories = takesNewNames && earlier.kind !== 'number';
     const texts = takesCategories ? withNewNames(own!.texts, earlier.texts) : earlier.texts;
-    notes.push(...noteNewNames(`categories of column ${quoted(column)} named`, lacking(texts, earlier.texts)));
+    notes.push(...noteNewNames(`categories of column ${quoted(column)} named`, listMissing(texts, earlier.texts)));
     const kind = texts.length > 2 ? 'texts' : earlier.kind;
     return { column, kind, texts, ...(own?.fill !== undefined && { fill: own.fill }) };
   });
@@ -293,14 +295,14 @@ export function fitTo(data: Encoding, model: Encoding, options: FitOptions = { t
   if (isSame(data, model)) return { encoding: data, notes: [] };
   const takesNewNames = options.takesNewNames && data.predicts === model.predicts;
   const ownNames = namesOf(data.columns ?? []);
-  const sharesColumns = lacking(ownNames, namesOf(model.columns ?? [])).length < ownNames.length;
+  const sharesColumns = listMissing(ownNames, namesOf(model.columns ?? [])).length < ownNames.length;
   const table =
     model.columns &&
     fittedColumns(data.columns ?? [], model.columns, { takesNewNames: takesNewNames && sharesColumns });
   const columns = table?.columns ?? null;
   const withNewOutputs = data.predicts === 'numbers' ? inModelOrder : withNewNames;
   const outputs = takesNewNames ? withNewOutputs(data.outputs, model.outputs) : model.outputs;
-  const notes = [...(table?.notes ?? []), ...noteNewNames(model.predicts, lacking(outputs, model.outputs))];
+  const notes = [...(table?.notes ?? []), ...noteNewNames(model.predicts, listMissing(outputs, model.outputs))];
 
   const { durations: _, siteColumn: __, ...kept } = model;
   const slots = columns?.reduce((sum, column) => sum + slotsOf(column), 0) ?? inputsOf(model);
@@ -320,8 +322,8 @@ export function fitTo(data: Encoding, model: Encoding, options: FitOptions = { t
   if (data.predicts === 'classes' && model.label !== null && label !== model.label) {
     notes.push(`It learned the column ${quoted(model.label)}, and now learns ${quoted(label ?? '')}.`);
   }
-  const scaled = (part: 'features' | 'targets'): Scaling => fittedScaling(data, model, named, part);
-  const encoding = { ...named, features: scaled('features'), targets: scaled('targets') };
+  const fitScalingOf = (part: 'features' | 'targets'): Scaling => fittedScaling(data, model, named, part);
+  const encoding = { ...named, features: fitScalingOf('features'), targets: fitScalingOf('targets') };
   if (!isSame(encoding, data)) {
     notes.unshift('The data are matched by name to its features and classes, and take its scaling.');
   }

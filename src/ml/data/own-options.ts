@@ -71,7 +71,8 @@ export function sourcesOf(
   path: string,
   { testData, given, imageSize }: OwnOptions,
 ): readonly Source[] {
-  const source = (written: string, isTest: boolean): Source => {
+  const source = (written: string, use: 'train' | 'test'): Source => {
+    const isTest = use === 'test';
     const isFolder =
       format === 'images' ||
       written.endsWith('/') ||
@@ -87,7 +88,10 @@ export function sourcesOf(
       isTest,
     };
   };
-  return [source(path, false), ...(testData === undefined ? [] : [source(ownName(testData)?.path ?? testData, true)])];
+  return [
+    source(path, 'train'),
+    ...(testData === undefined ? [] : [source(ownName(testData)?.path ?? testData, 'test')]),
+  ];
 }
 
 /** Whether an option's value names a separate .npy file instead of an array in the data set's file. */

@@ -302,7 +302,7 @@ function numbersOf(
   const featureStatistics = kind === 'tokens' || features === 'raw' ? undefined : statisticsOf(samples, split.train);
   const scale =
     featureStatistics !== undefined && kind === 'planes'
-      ? pooled(featureStatistics, shape.height * shape.width)
+      ? poolScaleByChannel(featureStatistics, shape.height * shape.width)
       : featureStatistics;
   return {
     train: { values: scaledRows(samples, split.train, scale), ...tokens },
@@ -315,7 +315,7 @@ function numbersOf(
  * One scale for all features of a plane, by the law of total variance: a convolution needs the same scale at every
  * position.
  */
-function pooled({ means, deviations }: Scale, plane: number): Scale {
+function poolScaleByChannel({ means, deviations }: Scale, plane: number): Scale {
   const scale = { means: means.slice(), deviations: deviations.slice() };
   for (let begin = 0; begin < means.length; begin += plane) {
     const centres = means.subarray(begin, begin + plane);

@@ -42,7 +42,7 @@ function sourcesOf(from: Encoding, to: Encoding): Source[] {
   });
 }
 
-function converted(
+function convertValues(
   values: Float32Array,
   width: number,
   sources: readonly Source[],
@@ -93,7 +93,7 @@ export function recoded(data: Dataset, from: Encoding, to: Encoding): Dataset {
   const outputs =
     data.targets === undefined
       ? { classes: to.outputs.length, labels: labelsOf(to.outputs.length, data.labels, (label) => classOf[label]!) }
-      : { targets: converted(data.targets, data.classes, targetSources, from.targets, to.targets) };
+      : { targets: convertValues(data.targets, data.classes, targetSources, from.targets, to.targets) };
   if (hasText(data)) return { ...reorderTexts(data, from, to), ...outputs };
   if ('pixels' in data) {
     const {
@@ -102,6 +102,6 @@ export function recoded(data: Dataset, from: Encoding, to: Encoding): Dataset {
     } = to.features ?? { means: [], deviations: [] };
     return { ...data, ...outputs, mean: mean / 255, deviation: deviation / 255 };
   }
-  const values = converted(data.values, inputsOf(from), sourcesOf(from, to), from.features, to.features);
+  const values = convertValues(data.values, inputsOf(from), sourcesOf(from, to), from.features, to.features);
   return { ...data, ...outputs, width: to.shape[2], values };
 }

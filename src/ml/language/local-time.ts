@@ -24,32 +24,32 @@ const shorthands: Readonly<Record<string, string>> = {
 };
 
 function fieldsOf({ year, month, day, weekday, hour, minute, second }: LocalTime): Readonly<Record<string, string>> {
-  const padded = (number: number, width = 2, filler = '0'): string => String(number).padStart(width, filler);
+  const padNumber = (number: number, width = 2, filler = '0'): string => String(number).padStart(width, filler);
   const isLeapYear = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
   const dayOfYear = daysBeforeMonth[month - 1]! + day + (isLeapYear && month > 2 ? 1 : 0);
-  const week = (daysSinceItsStart: number): string => padded(Math.floor((dayOfYear + 6 - daysSinceItsStart) / 7));
+  const week = (daysSinceItsStart: number): string => padNumber(Math.floor((dayOfYear + 6 - daysSinceItsStart) / 7));
   const monthName = months[month - 1]!;
   const dayName = weekdays[weekday]!;
   return {
     Y: String(year),
-    y: padded(year % 100),
-    m: padded(month),
+    y: padNumber(year % 100),
+    m: padNumber(month),
     B: monthName,
     b: monthName.slice(0, 3),
-    d: padded(day),
-    e: padded(day, 2, ' '),
-    j: padded(dayOfYear, 3),
+    d: padNumber(day),
+    e: padNumber(day, 2, ' '),
+    j: padNumber(dayOfYear, 3),
     U: week(weekday),
     W: week((weekday + 6) % 7),
     A: dayName,
     a: dayName.slice(0, 3),
     w: String(weekday),
     u: String(weekday || 7),
-    H: padded(hour),
-    I: padded(hour % 12 || 12),
+    H: padNumber(hour),
+    I: padNumber(hour % 12 || 12),
     p: hour < 12 ? 'AM' : 'PM',
-    M: padded(minute),
-    S: padded(second),
+    M: padNumber(minute),
+    S: padNumber(second),
     f: '000000',
     z: '',
     Z: '',

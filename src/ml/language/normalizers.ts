@@ -46,11 +46,11 @@ function nmt(text: string): string {
   return spaced.replaceAll(/(?![\u0080-\u008E\u0090-\u009E])\p{Cc}/gu, (control) => (control === '\0' ? control : ''));
 }
 
-/** A character with its marks. Longer graphemes are divided, which changes nothing in `precompiled`. */
+/** A character with its marks. Longer graphemes are divided, which changes nothing in `readPrecompiledTable`. */
 const graphemes = /\r\n|[^\p{Cc}\p{Cf}\p{Zl}\p{Zp}][\p{Mc}\p{Grapheme_Extend}\p{Join_Control}\p{Emoji_Modifier}]*|./gsu;
 
 /** SentencePiece's table: a 32-bit length, a double-array trie (darts-clone) over UTF-8, and texts that end in 0. */
-function precompiled(base64: string): Normalizer {
+function readPrecompiledTable(base64: string): Normalizer {
   const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
   const view = new DataView(bytes.buffer);
   const texts = bytes.subarray(4 + view.getUint32(0, true));
@@ -89,7 +89,7 @@ const kinds: Readonly<Record<string, StepBuilder<Normalizer>>> = {
   BertNormalizer: stepWith(BertOptions, bert),
   Precompiled: stepWith(
     Schema.Struct({ precompiled_charsmap: maybe(Schema.String) }),
-    ({ precompiled_charsmap: table }): Normalizer => (table ? precompiled(table) : (text) => text),
+    ({ precompiled_charsmap: table }): Normalizer => (table ? readPrecompiledTable(table) : (text) => text),
   ),
   Prepend: stepWith(
     Schema.Struct({ prepend: Schema.String }),

@@ -159,7 +159,7 @@ function claimTransposed(checkpoint: Checkpoint, { name, part, hasBias }: Module
   const weight = checkpoint.claim(`${name}.weight`, [columns, outputs]);
   const bias = hasBias ? checkpoint.claim(`${name}.bias`, [outputs]) : undefined;
   return {
-    weight: () => transposed(valuesOf(weight), outputs, first, rows),
+    weight: () => transposeColumns(valuesOf(weight), outputs, first, rows),
     bias: bias && (() => valuesOf(bias).subarray(first, first + rows)),
   };
 }
@@ -197,7 +197,7 @@ function claimTernary(
 }
 
 /** The `count` columns from `first` on, as rows. */
-function transposed(matrix: Float32Array, columns: number, first: number, count: number): Float32Array {
+function transposeColumns(matrix: Float32Array, columns: number, first: number, count: number): Float32Array {
   const rows = matrix.length / columns;
   const result = new Float32Array(count * rows);
   // A band of rows at a time, so that reads and writes both stay in the cache.

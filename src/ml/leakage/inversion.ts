@@ -14,7 +14,7 @@ export function reconstruct({ dense }: Network, update: Float64Array): Float64Ar
   );
 }
 
-function standardised(vector: Float64Array): Float64Array {
+function standardise(vector: Float64Array): Float64Array {
   const mean = vector.reduce((sum, value) => sum + value, 0) / vector.length;
   return normalise(vector.map((value) => value - mean));
 }
@@ -24,8 +24,8 @@ function standardised(vector: Float64Array): Float64Array {
  * hide no image.
  */
 export function bestMatches(guesses: readonly Float64Array[], rows: readonly Float64Array[]): number[] {
-  const shapes = guesses.map(standardised);
-  return rows.map(standardised).map((row) =>
+  const shapes = guesses.map(standardise);
+  return rows.map(standardise).map((row) =>
     Math.min(
       1,
       shapes.reduce((best, shape) => Math.max(best, Math.abs(dot(shape, row))), 0),

@@ -44,7 +44,7 @@ function refuse(reason: string): never {
   throw new ModelRefused(reason);
 }
 
-function weighted(words: LayerWords, shape: Shape, output: Shape): Partial<Layer> {
+function layerWithWeights(words: LayerWords, shape: Shape, output: Shape): Partial<Layer> {
   const fanIn = sizeOf(shape.slice(1));
   const bias = words.hasBias() ? [{ name: 'bias', shape: [shape[0]!], fanIn }] : [];
   return { output, tensors: [{ name: 'weight', shape, fanIn }, ...bias], operations: 2 * fanIn * sizeOf(output) };
@@ -84,7 +84,7 @@ function slidingLayer(words: LayerWords, input: Shape): Partial<Layer> {
   const sliding = { kernel, stride, padding };
   if (pools) return { sliding, output: [channels, ...places], operations: channels * sizeOf(places) * sizeOf(kernel) };
   const filters = words.count('filters');
-  return { sliding, ...weighted(words, [filters, channels, ...kernel], [filters, ...places]) };
+  return { sliding, ...layerWithWeights(words, [filters, channels, ...kernel], [filters, ...places]) };
 }
 
 function normalisation(words: LayerWords, input: Shape): Partial<Layer> {
@@ -136,7 +136,7 @@ function embedding(words: LayerWords, input: Shape, index: number, vocabulary: n
 function particulars(words: LayerWords, input: Shape, index: number, vocabulary: number | undefined): Partial<Layer> {
   switch (words.kind) {
     case 'dense':
-      return weighted(words, [words.count('outputs'), sizeOf(input)], [words.count('outputs')]);
+      return layerWithWeights(words, [words.count('outputs'), sizeOf(input)], [words.count('outputs')]);
     case 'conv':
     case 'maxpool':
     case 'avgpool':

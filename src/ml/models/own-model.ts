@@ -359,7 +359,7 @@ export function ownObjective(model: FileModel, data: Dataset): OwnObjective {
   };
   const base = Object.entries(baseWeightsOf(model));
   const lent = Object.fromEntries(base.map(([name, values]) => [name, values.slice()]));
-  const named = (weights: Float32Array): Weights =>
+  const splitIntoTensors = (weights: Float32Array): Weights =>
     Object.fromEntries(tensors.map(({ name, offset, length }) => [name, weights.subarray(offset, offset + length)]));
   const callWith = (
     name: 'gradients' | 'evaluate',
@@ -368,7 +368,7 @@ export function ownObjective(model: FileModel, data: Dataset): OwnObjective {
     ...random: [] | [() => number]
   ): Fields => {
     const before = weights.slice();
-    const answer = call(model, name, { ...lent, ...named(weights) }, batch, ...random);
+    const answer = call(model, name, { ...lent, ...splitIntoTensors(weights) }, batch, ...random);
     const changed =
       guarded[name].find((tensor) => differ(before, weights, tensor))?.name ??
       base.find(([key, values]) => differ(values, lent[key]!, { offset: 0, length: values.length }))?.[0];

@@ -95,7 +95,7 @@ export function floatsOfTensor({ name, type }: Pick<PlacedTensor, 'name' | 'type
   if (type === 'F32') return floatsOfBytes(bytes);
   const numberType = numberTypeOf(type)!;
   if (numberType.bytes === 2) return floatsOfHalves(numberType, bytes);
-  const { numberAt, textAt } = storedNumbers(bytes, numberType, true);
+  const { numberAt, textAt } = storedNumbers(bytes, numberType, { littleEndian: true });
   const isInteger = !type.startsWith('F');
   return new Float32Array(bytes.length / numberType.bytes).map((_, at) => {
     const value = numberAt(at);

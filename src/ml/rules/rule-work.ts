@@ -15,7 +15,7 @@ const comparedMax = 5_000;
 const mdaByzantineMax = 25;
 
 /** Comparisons to sort a column of that many numbers: n · ⌈log2(n + 1)⌉. */
-const sorting = (count: number): number => count * (32 - Math.clz32(count));
+const sortingWork = (count: number): number => count * (32 - Math.clz32(count));
 /** Subtract, multiply and add, for each pair. */
 const distances = (count: number): number => (3 * count * (count - 1)) / 2;
 
@@ -36,28 +36,29 @@ function workOfLastStep(rule: RobustRule, count: number, dimensions: number): nu
       return dimensions * count;
     case 'median':
     case 'file': // Its cost is unknown.
-      return dimensions * sorting(count);
+      return dimensions * sortingWork(count);
     case 'trimmed-mean':
-      return dimensions * (sorting(count) + Math.max(0, count - 2 * rule.byzantine));
+      return dimensions * (sortingWork(count) + Math.max(0, count - 2 * rule.byzantine));
     case 'krum':
       return dimensions * distances(count);
     case 'multi-krum':
       return dimensions * (distances(count) + Math.max(0, count - rule.byzantine));
     case 'geometric-median':
-      return dimensions * (sorting(count) + 5 * count * rule.smoothingIterations); // Three for a distance, two for a weighted sum.
+      // Three for a distance, two for a weighted sum.
+      return dimensions * (sortingWork(count) + 5 * count * rule.smoothingIterations);
     case 'centered-clipping':
       return dimensions * 5 * count * rule.clippingIterations;
     case 'bulyan':
-      return dimensions * (distances(count) + sorting(count)) + count * count * count;
+      return dimensions * (distances(count) + sortingWork(count)) + count * count * count;
     case 'mda':
       return dimensions * (distances(count) + count) + (1 << Math.min(rule.byzantine, mdaByzantineMax)) * count;
     case 'monna':
-      return dimensions * (sorting(count) + 7 * count);
+      return dimensions * (sortingWork(count) + 7 * count);
     case 'meamed':
-      return dimensions * (sorting(count) + count);
+      return dimensions * (sortingWork(count) + count);
     case 'dnc': {
       const iteration = Math.min(dimensions, rule.dncCoordinates) * distances(count) + powerStepsMax * count * count;
-      return dimensions * (sorting(count) + 4 * count) + rule.dncIterations * iteration;
+      return dimensions * (sortingWork(count) + 4 * count) + rule.dncIterations * iteration;
     }
     case 'fltrust':
       return dimensions * 8 * count;

@@ -36,7 +36,7 @@ export function droppedBy({ dncFilter, byzantine }: Filtering): number {
 export function divideAndConquer(updates: readonly Float32Array[], filtering: Filtering, stream: Stream): Float32Array {
   const drops = new Uint32Array(updates.length);
   for (let iteration = 0; iteration < filtering.dncIterations; iteration += 1) {
-    const scores = outlierScores(sampled(updates, filtering.dncCoordinates, stream), stream);
+    const scores = outlierScores(subsample(updates, filtering.dncCoordinates, stream), stream);
     for (const place of ranked(scores).slice(updates.length - droppedBy(filtering))) drops[place]! += 1;
   }
   const near = listNearMedian(updates, filtering.byzantine);
@@ -57,7 +57,7 @@ function listNearMedian(updates: readonly Float32Array[], byzantine: number): nu
   return [...updates.keys()].filter((place) => distances[place]! <= reach);
 }
 
-function sampled(updates: readonly Float32Array[], coordinates: number, stream: Stream): readonly Float32Array[] {
+function subsample(updates: readonly Float32Array[], coordinates: number, stream: Stream): readonly Float32Array[] {
   const dimensions = dimensionsOf(updates);
   if (coordinates >= dimensions) return updates;
   const drawn = permutation(dimensions, stream).slice(0, coordinates).sort();

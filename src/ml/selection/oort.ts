@@ -110,10 +110,10 @@ export function historyAfter(history: OortHistory, round: number, fresh: readonl
   const trials = [...newest.values()].sort(([a], [b]) => compareNodeIds(a, b));
   const gained = history.gained + fresh.reduce((sum, [, , utility]) => sum + utility, 0) / Math.max(1, fresh.length);
   if (round % pacer.rounds !== 0) return { ...history, trials, gained };
-  return { trials, percentile: paced(history, gained), gained: 0, gainedBefore: gained };
+  return { trials, percentile: adjustPercentile(history, gained), gained: 0, gainedBefore: gained };
 }
 
-function paced({ percentile, gainedBefore }: OortHistory, gained: number): number {
+function adjustPercentile({ percentile, gainedBefore }: OortHistory, gained: number): number {
   if (gainedBefore === 0) return percentile;
   const change = Math.abs(gained - gainedBefore) / gainedBefore;
   if (change <= pacer.flat) return Math.min(100, percentile + pacer.step);

@@ -26,7 +26,7 @@ export function rowsWhere({ values, persons }: PersonalValues, isTaken: (row: nu
   return { values: values.filter((_, row) => isTaken(row)), persons: persons.filter((_, row) => isTaken(row)) };
 }
 
-function sorted({ values, persons }: PersonalValues): PersonalValues {
+function sortByValue({ values, persons }: PersonalValues): PersonalValues {
   const order = Uint32Array.from(values.keys()).sort((a, b) => values[a]! - values[b]!);
   return { values: Float64Array.from(order, (row) => values[row]!), persons: order.map((row) => persons[row]!) };
 }
@@ -47,7 +47,7 @@ function firstAtLeast(values: Float64Array, [from, to]: Range, bound: number): n
  * than `groupMin` persons joins the nearest group. The values are finite, and of at least `groupMin` persons.
  */
 export function groupsOf(rows: PersonalValues, groupMin: number, widthMin: number): Group[] {
-  const { values, persons } = sorted(rows);
+  const { values, persons } = sortByValue(rows);
   const isEnough = (from: number, to: number): boolean => hasPersons(persons.subarray(from, to), Math.max(1, groupMin));
   const groups: Group[] = [];
 

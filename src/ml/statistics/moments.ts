@@ -25,24 +25,24 @@ function unitsOf(value: number): bigint {
 
 const bitLength = (whole: bigint): number => (whole < 0n ? -whole : whole).toString(2).length;
 
-const shifted = (whole: bigint, exponent: number): bigint => whole << BigInt(exponent);
+const shiftLeft = (whole: bigint, exponent: number): bigint => whole << BigInt(exponent);
 
 /** value · 2^exponent, also where that power is no binary64. */
-function scaled(value: number, exponent: number): number {
+function timesPowerOfTwo(value: number, exponent: number): number {
   const step = Math.max(-1_000, Math.min(1_000, exponent));
-  const power = Number(shifted(1n, Math.abs(step)));
+  const power = Number(shiftLeft(1n, Math.abs(step)));
   const next = step < 0 ? value / power : value * power;
-  return step === exponent ? next : scaled(next, exponent - step);
+  return step === exponent ? next : timesPowerOfTwo(next, exponent - step);
 }
 
 const exponentOf = (value: number): number => bitLength(unitsOf(value)) - 1 + unitExponent;
 
 /** The largest power of two up to a finite number; 2^−1074 for 0. */
-export const powerOfTwoBelow = (value: number): number => scaled(1, exponentOf(value));
+export const powerOfTwoBelow = (value: number): number => timesPowerOfTwo(1, exponentOf(value));
 
-function rounded(whole: bigint, droppedBits: number): bigint {
+function roundOffBits(whole: bigint, droppedBits: number): bigint {
   if (droppedBits <= 0) return whole;
-  return shifted(shifted(whole + shifted(1n, droppedBits - 1), -droppedBits), droppedBits);
+  return shiftLeft(shiftLeft(whole + shiftLeft(1n, droppedBits - 1), -droppedBits), droppedBits);
 }
 
 export type Moments = Pick<Tally, 'count' | 'sum' | 'squares'>;
@@ -53,7 +53,7 @@ export function momentsOf(values: Float64Array): Moments {
 
   // Squares of the values themselves could overflow.
   const exponent = exponentOf(values.reduce((largest, value) => Math.max(largest, Math.abs(value)), 0));
-  const power = scaled(1, exponent);
+  const power = timesPowerOfTwo(1, exponent);
   const first = values[0]! / power;
   const centre = first + values.reduce((sum, value) => sum + (value / power - first), 0) / values.length;
 
@@ -66,16 +66,16 @@ export function momentsOf(values: Float64Array): Moments {
   }
   const scatter = Math.max(0, squaredDistances - (distances * distances) / values.length);
 
-  const deviationBits = bitLength(shifted(unitsOf(Math.sqrt(scatter / values.length)), exponent));
-  const sum = rounded(shifted(count * unitsOf(centre) + unitsOf(distances), exponent), deviationBits - keptBits);
-  const squares = shifted(unitsOf(scatter), 2 * exponent - unitExponent) + (sum * sum) / count;
-  return { count, sum, squares: rounded(squares, 2 * deviationBits - keptBits) };
+  const deviationBits = bitLength(shiftLeft(unitsOf(Math.sqrt(scatter / values.length)), exponent));
+  const sum = roundOffBits(shiftLeft(count * unitsOf(centre) + unitsOf(distances), exponent), deviationBits - keptBits);
+  const squares = shiftLeft(unitsOf(scatter), 2 * exponent - unitExponent) + (sum * sum) / count;
+  return { count, sum, squares: roundOffBits(squares, 2 * deviationBits - keptBits) };
 }
 
 /** The quotient as fraction · 2^exponent, with an even exponent. */
 function quotientOf(dividend: bigint, divisor: bigint): { fraction: number; exponent: number } {
   const exponent = 2 * Math.floor((bitLength(dividend) - bitLength(divisor)) / 2) - 128;
-  return { fraction: Number(shifted(dividend, -exponent) / divisor), exponent };
+  return { fraction: Number(shiftLeft(dividend, -exponent) / divisor), exponent };
 }
 
 const finite = (value: number): number => Math.max(-Number.MAX_VALUE, Math.min(Number.MAX_VALUE, value));
@@ -84,7 +84,7 @@ const finite = (value: number): number => Math.max(-Number.MAX_VALUE, Math.min(N
 export function meanOf({ count, sum }: Moments): number | null {
   if (count < 1n) return null;
   const { fraction, exponent } = quotientOf(sum, count);
-  return finite(scaled(fraction, exponent + unitExponent));
+  return finite(timesPowerOfTwo(fraction, exponent + unitExponent));
 }
 
 /**
@@ -96,5 +96,5 @@ export function deviationOf({ count, sum, squares }: Moments): number | null {
   if (scatter <= 0n) return 0;
 
   const { fraction, exponent } = quotientOf(scatter, count * (count - 1n));
-  return finite(scaled(Math.sqrt(fraction), exponent / 2 + unitExponent));
+  return finite(timesPowerOfTwo(Math.sqrt(fraction), exponent / 2 + unitExponent));
 }

@@ -157,7 +157,7 @@ function countSamples(fields: Values, dealt: number): number {
 function assessPersonal(input: Input, values: Values, heldOut: Dataset | null, context: TaskContext): Kept {
   const { strategy, model, seed, worker, round } = input;
   const rows = input.test ? readDataset(model as DataModel, input.test, 'test set', context) : heldOut;
-  const scored = (personal: BlobRef, report: TrainerReport | null): Kept => {
+  const keepWithScore = (personal: BlobRef, report: TrainerReport | null): Kept => {
     const score = report && {
       samples: report.samples ?? rows?.labels.length,
       loss: report.loss,
@@ -167,14 +167,14 @@ function assessPersonal(input: Input, values: Values, heldOut: Dataset | null, c
   };
   if (predictsPersonally(strategy)) {
     const file = writeStrategyPredictor(input, values, context);
-    return scored(file, rows && scorePredictor(input, values, rows, context));
+    return keepWithScore(file, rows && scorePredictor(input, values, rows, context));
   }
   const weights = joinTensors(values['personal'] as Named);
   const file = writeVectors([weights], context);
   if (model.name === 'process' && input.shard === null) {
-    return scored(file, evaluateByProcess(model, weights, {}, seed, { worker, round }));
+    return keepWithScore(file, evaluateByProcess(model, weights, {}, seed, { worker, round }));
   }
-  return scored(file, rows && evaluateLocally(model as DataModel, weights, rows, seed));
+  return keepWithScore(file, rows && evaluateLocally(model as DataModel, weights, rows, seed));
 }
 
 /** The worker's next state. A value that `local` has not returned stays, and a personal model has all tensors. */

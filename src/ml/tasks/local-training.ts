@@ -115,7 +115,7 @@ export type TrainResult = {
 export function beginTraining(input: Input, context: TaskContext): BegunTraining {
   const { model, strategy, seed, worker, round, epochs, batch, rate, momentum, optimizer, gradientNormMax } = input;
   const shared = readVector(model, input.weights, 'weights', context);
-  const weights = strategy === undefined ? shared : personalised(strategy, input, shared, context);
+  const weights = strategy === undefined ? shared : withPersonalTensors(strategy, input, shared, context);
   const rows = readTrainingRows(input, context);
   const options = {
     seed,
@@ -135,7 +135,7 @@ export function beginTraining(input: Input, context: TaskContext): BegunTraining
     ...attachedOf(input, context),
   };
   const begun = adaptDecay(input, { weights, options, ...rows });
-  return input.steps === undefined ? begun : inSteps(begun, input.steps, model, input.keepsOrder);
+  return input.steps === undefined ? begun : inSteps(begun, input.steps, model, { keepsOrder: input.keepsOrder });
 }
 
 /**
@@ -222,7 +222,7 @@ export function inSteps<Begun extends Pick<BegunTraining, 'data' | 'options'>>(
   begun: Begun,
   steps: number,
   model: Input['model'],
-  keepsOrder: boolean = false,
+  { keepsOrder = false } = {},
 ): Begun {
   const { data, options } = begun;
   if (model.name === 'bowl') return { ...begun, options: { ...options, epochs: steps } };
@@ -284,7 +284,7 @@ export function holdOut(
 }
 
 /** The shared model with the personal tensors that the worker kept. */
-function personalised(
+function withPersonalTensors(
   strategy: Strategy,
   { model, kept }: Input,
   shared: Float32Array,

@@ -41,7 +41,7 @@ export function stepByProcess(input: StepInput, results: readonly ClientResult[]
   const answer = 'fault' in first ? askProgram(request) : first;
   if ('fault' in answer) throw new TaskRefused(`${who} ${answer.fault}`);
   const { reply, attached = {} } = detach(answer, who);
-  const kept = (name: string, bytesMax: number): Partial<NextModel> => {
+  const keepAttachment = (name: string, bytesMax: number): Partial<NextModel> => {
     const bytes = attached[name];
     if (bytes === undefined) return {};
     if (bytes.length <= bytesMax) return { [name]: context.write(bytes) };
@@ -49,7 +49,7 @@ export function stepByProcess(input: StepInput, results: readonly ClientResult[]
   };
   return {
     weights: context.write(bytesOfFloats(finiteWeightsOf(reply, model, who).slice())),
-    ...kept('state', stateBytesMax(weights.length)),
-    ...kept('broadcast', broadcastBytesMax(weights.length)),
+    ...keepAttachment('state', stateBytesMax(weights.length)),
+    ...keepAttachment('broadcast', broadcastBytesMax(weights.length)),
   };
 }

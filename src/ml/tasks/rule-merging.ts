@@ -228,7 +228,8 @@ function rootUpdateOf(
   const { model, strategy, round = 1 } = input;
   const data = model.name === 'bowl' ? null : readDataset(model, root.data, 'root data set', context);
   const inEpochs = { data, options: { ...hyperparametersOf(root, round), seed, round, worker: 'root' } };
-  const begun = root.localSteps === undefined ? inEpochs : inSteps(inEpochs, root.localSteps, model, true);
+  const begun =
+    root.localSteps === undefined ? inEpochs : inSteps(inEpochs, root.localSteps, model, { keepsOrder: true });
   const trained = trainLocally(model, weights, begun.data, begun.options);
   const update = clearRanges(
     trained.weights.map((weight, index) => weight - weights[index]!),

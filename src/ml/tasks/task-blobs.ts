@@ -99,7 +99,7 @@ export function readSum(
   room?: Float64Array,
   samplesUnit?: number,
 ): PartialSum {
-  return checkedSum(unpacked(context.read(ref), parameterCount(model), what, room), samples, what, samplesUnit);
+  return checkedSum(unpackOnce(context.read(ref), parameterCount(model), what, room), samples, what, samplesUnit);
 }
 
 /** The checks of `readSum`, for an unpacked sum or a chunk of one. */
@@ -118,7 +118,7 @@ const packedHere = new Map<Uint8Array, PartialSum>();
 const packedHereMax = 32;
 const smallSumMax = 16_384;
 
-function unpacked(bytes: Uint8Array, dimensions: number, what: string, room?: Float64Array): PartialSum {
+function unpackOnce(bytes: Uint8Array, dimensions: number, what: string, room?: Float64Array): PartialSum {
   const known = packedHere.get(bytes);
   if (known?.sums.length === dimensions) return known;
   try {

@@ -95,7 +95,7 @@ export class LayerRunner {
           past,
           tokens,
           digests,
-          activations: head === undefined ? activationsOf(joined(rows), inlineBytesMax, context) : [],
+          activations: head === undefined ? activationsOf(joinRows(rows), inlineBytesMax, context) : [],
         };
       }),
     };
@@ -257,7 +257,7 @@ function rowsOf(values: Float32Array, width: number): Float32Array[] {
   return Array.from({ length: values.length / width }, (_, row) => values.slice(row * width, (row + 1) * width));
 }
 
-function joined(rows: readonly Float32Array[]): Uint8Array {
+function joinRows(rows: readonly Float32Array[]): Uint8Array {
   const whole = new Float32Array(rows.length * rows[0]!.length);
   rows.forEach((row, at) => whole.set(row, at * row.length));
   return bytesOfFloats(whole);

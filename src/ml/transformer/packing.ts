@@ -64,7 +64,7 @@ export function packLayer(
   });
 }
 
-function checked(values: ReturnType<TensorSource>, length: number, called: string): Float32Array {
+function requireTensor(values: ReturnType<TensorSource>, length: number, called: string): Float32Array {
   if (values === undefined && called.includes('.bias')) return new Float32Array(0);
   if (values === undefined) throw new ModelRefused(`the tensor ${called} is missing`);
   assert(!('digits' in values), 'only a ternary part is given as digits');
@@ -83,13 +83,13 @@ function checked(values: ReturnType<TensorSource>, length: number, called: strin
 function packPart(part: Part, layer: number, tensorOf: TensorSource, into: ArrayBuffer, at: number): void {
   const given = tensorOf(`${part.name}.weight`);
   const floats = (): Float32Array =>
-    checked(given, part.rows * (part.columns ?? 1), `${part.name}.weight of layer ${layer}`);
+    requireTensor(given, part.rows * (part.columns ?? 1), `${part.name}.weight of layer ${layer}`);
   if (part.columns === null) new Float32Array(into, at).set(floats());
   else if (part.precision === 'float32') packFloats(part, floats(), into, at);
   else if (part.precision === 'int8') packInt8(part, floats(), into, at);
   else if (given !== undefined && 'digits' in given) packTernary(part, given, into, at);
   else packTernary(part, roundToTernary(floats()), into, at);
-  const bias = checked(tensorOf(`${part.name}.bias`), part.rows, `${part.name}.bias of layer ${layer}`);
+  const bias = requireTensor(tensorOf(`${part.name}.bias`), part.rows, `${part.name}.bias of layer ${layer}`);
   new Float32Array(into, at + partBytes(part) - 4 * padded(part.rows)).set(bias);
 }
 

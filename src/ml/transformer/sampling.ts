@@ -45,10 +45,10 @@ export function sampleToken(
     tokens.push(token);
   }
   const totalOf = (some: readonly number[]): number => some.reduce((sum, token) => sum + weights[token]!, 0);
-  if (topK > 0 && topK < tokens.length) tokens = leading(tokens, weights, (count) => count >= topK);
+  if (topK > 0 && topK < tokens.length) tokens = takeLeadingTokens(tokens, weights, (count) => count >= topK);
   if (topP < 1) {
     const wanted = topP * totalOf(tokens);
-    tokens = leading(tokens, weights, (_, sum) => sum >= wanted);
+    tokens = takeLeadingTokens(tokens, weights, (_, sum) => sum >= wanted);
   }
   let left = drawUniform(numberedKey(seedKey(seed, 0), position), 0) * totalOf(tokens);
   return tokens.find((token) => (left -= weights[token]!) < 0) ?? best;
@@ -71,7 +71,7 @@ function mostLikely(logits: Float32Array): number {
  * The most likely tokens, until they are enough. It sorts those above a falling bound, as sorting all takes as long as
  * a small model.
  */
-function leading(
+function takeLeadingTokens(
   tokens: readonly number[],
   weights: Float64Array,
   isEnough: (count: number, sum: number) => boolean,

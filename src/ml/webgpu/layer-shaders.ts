@@ -201,7 +201,7 @@ function normalisation(site: Site): Stage {
   const products = site.allocate(groups);
   const ofValue = (tensor: Values, value: string): string => tensor(`${value} / ${span} % ${scales}`);
   const ofGroup = `at / ${rows}`;
-  const scaled = (value: string): string => `${gradient(value)} * ${ofValue(weight, value)}`;
+  const scaledGradient = (value: string): string => `${gradient(value)} * ${ofValue(weight, value)}`;
   // Batch normalisation measures a group in all samples together, and stores the result with each.
   const inSamples = overBatch ? overSamples : (body: string): string => body;
   const forEachGroup = (body: string): Kernel =>
@@ -234,12 +234,12 @@ function normalisation(site: Site): Stage {
     ],
     passBack: [
       forEachGroup(`var sum = 0.0; var product = 0.0;
-        if (count > 1) { ${overGroup(`let given = ${scaled('value')}; sum += given; product += given * ${standard('value')};`)} }
+        if (count > 1) { ${overGroup(`let given = ${scaledGradient('value')}; sum += given; product += given * ${standard('value')};`)} }
         ${inSamples(`${sums('at')} = sum / count; ${products('at')} = product / count;`)}`),
       forEachValue(
         size,
         `${inputGradient('at')} =
-        (${scaled('at')} - ${sums(ofGroup)} - ${products(ofGroup)} * ${standard('at')}) * ${factors(ofGroup)};`,
+        (${scaledGradient('at')} - ${sums(ofGroup)} - ${products(ofGroup)} * ${standard('at')}) * ${factors(ofGroup)};`,
       ),
     ],
   };

@@ -55,9 +55,9 @@ export const floatsPerLoss = 2;
 function asLayers(
   model: DeviceModel,
   loss: LossName,
-): readonly [LayersModel, (index: number, name: string) => PlacedTensor | undefined] {
+): { readonly model: LayersModel; readonly tensorAt: (index: number, name: string) => PlacedTensor | undefined } {
   if (model.name === 'layers') {
-    return [model, (index, name) => tensorsOf(model).find((tensor) => tensor.name === `${index}.${name}`)];
+    return { model, tensorAt: (index, name) => tensorsOf(model).find((tensor) => tensor.name === `${index}.${name}`) };
   }
   const inputs = inputsOf(model);
   const { classes } = model;
@@ -69,15 +69,16 @@ function asLayers(
   ];
   const shape = model.name === 'cnn' ? [model.channels, model.height, model.width] : [inputs];
   const weighted = [...layers.keys()].filter((index) => /^(?:conv|dense)/u.test(layers[index]!));
-  return [
-    { name: 'layers', layers, loss, shape, inputs, classes },
-    (index, name) => [...convolutions, ...dense][weighted.indexOf(index)]?.[name === 'bias' ? 'bias' : 'weight'],
-  ];
+  return {
+    model: { name: 'layers', layers, loss, shape, inputs, classes },
+    tensorAt: (index, name) =>
+      [...convolutions, ...dense][weighted.indexOf(index)]?.[name === 'bias' ? 'bias' : 'weight'],
+  };
 }
 
 /** `batch` is the maximum batch size. */
 export function planStep(given: DeviceModel, loss: LossName, batch: number, options: OptimizerOptions): StepPlan {
-  const [model, tensorAt] = asLayers(given, loss);
+  const { model, tensorAt } = asLayers(given, loss);
   const targets = loss === 'cross-entropy' ? 1 : model.classes;
   const targetsAt = batch * model.inputs;
   const drawsAt = batch * (model.inputs + targets);

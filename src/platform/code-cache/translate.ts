@@ -66,7 +66,7 @@ export function translate(source: string): Translation {
   if ([...bindings, ...fields, ...edits].includes(undefined)) return { outline, script: '' };
   const head = `(function (${importName}, $mports) { 'use strict'; ${bindings.join('')}`;
   const tail = `;return { __proto__: null, ${fields.sort().join(', ')} }; })`;
-  return { outline, script: `${head}${edited(source, edits as Edit[])}\n${tail}` };
+  return { outline, script: `${head}${applyEdits(source, edits as Edit[])}\n${tail}` };
 }
 
 function isStatement(imported: Import): imported is StaticImport {
@@ -136,7 +136,7 @@ function blank(start: number, text: string): Edit {
   return { start, text: `;${text.slice(1).replaceAll(/.+/gu, (line) => ' '.repeat(line.length))}` };
 }
 
-function edited(source: string, edits: readonly Edit[]): string {
+function applyEdits(source: string, edits: readonly Edit[]): string {
   let result = '';
   for (const { start, text } of edits.toSorted((a, b) => a.start - b.start)) {
     result += source.slice(result.length, start) + text;

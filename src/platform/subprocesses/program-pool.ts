@@ -184,7 +184,7 @@ export class ProgramPool {
       const purpose = { packed, site };
       const child =
         ownProcesses === undefined
-          ? (this.#takeIdle(purpose, false) ?? this.#start(purpose, false))
+          ? (this.#takeIdle(purpose, { isOwn: false }) ?? this.#start(purpose, { isOwn: false }))
           : await this.#takeOwn(ownProcesses, purpose, options);
       const head = {
         ...programRequest.head,
@@ -290,13 +290,13 @@ export class ProgramPool {
   async #takeOwn(ownProcesses: OwnProcesses, purpose: Purpose, options: CallOptions): Promise<ProgramProcess> {
     const key = keyOf(purpose);
     if (ownProcesses.get(key)?.isUsable === true) return ownProcesses.get(key)!;
-    const reused = this.#takeIdle(purpose, true);
+    const reused = this.#takeIdle(purpose, { isOwn: true });
     const isCleared = reused !== undefined && (await reused.restart(options));
     if (reused !== undefined && !isCleared) retire(reused);
-    return ownProcesses.set(key, isCleared ? reused : this.#start(purpose, true)).get(key)!;
+    return ownProcesses.set(key, isCleared ? reused : this.#start(purpose, { isOwn: true })).get(key)!;
   }
 
-  #takeIdle(purpose: Purpose, isOwn: boolean): ProgramProcess | undefined {
+  #takeIdle(purpose: Purpose, { isOwn }: { readonly isOwn: boolean }): ProgramProcess | undefined {
     const processes = this.#idleProcesses();
     const serves = (child: ProgramProcess): boolean => (packedIds.get(child) ?? child.site) === keyOf(purpose);
     for (const child of processes
@@ -309,7 +309,7 @@ export class ProgramPool {
     return undefined;
   }
 
-  #start({ packed, site }: Purpose, isOwn: boolean): ProgramProcess {
+  #start({ packed, site }: Purpose, { isOwn }: { readonly isOwn: boolean }): ProgramProcess {
     if (packed !== undefined) return startPacked(packed);
     const { command, isHunt = false } = this.#options;
     const refusal = whyNotStarted(command, this.folder);

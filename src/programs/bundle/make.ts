@@ -58,7 +58,7 @@ async function withoutNeedlessAsync(code: string): Promise<string> {
   return (await hasTopLevelAwait(bodyOf(code))) ? code : code.replace('async function', 'function');
 }
 
-async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inputs: Set<string>): Promise<Bundle> {
+async function tryBundle({ root, main, isCommonJs, format, absent }: Attempt, inputs: Set<string>): Promise<Bundle> {
   const entry = JSON.stringify(`./${nameIn(root, main)}`);
   // A first file that asks about itself replaces this `require.main` by its own module.
   const asMain = `__orrery.file(${JSON.stringify(simulatedPath(root, main))}, { isMain: true }, { exports: {} });`;
@@ -97,7 +97,7 @@ async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inpu
 const absentIn = ({ text }: Message): string | undefined => /^Could not resolve "(.*)"$/u.exec(text)?.[1];
 
 /** Another attempt that may get over these errors. */
-function mended(attempt: Attempt, errors: readonly Message[]): Attempt | undefined {
+function mendAttempt(attempt: Attempt, errors: readonly Message[]): Attempt | undefined {
   const absent = new Set([...attempt.absent, ...errors.flatMap((error) => absentIn(error) ?? [])]);
   const hasAwait = isAwaitFailure({ errors });
   return absent.size > attempt.absent.size || hasAwait
@@ -120,10 +120,10 @@ async function makeScript(file: string, inputs: Set<string>): Promise<Bundle> {
   let attempt: Attempt = { root, main, isCommonJs, format: isCommonJs ? 'cjs' : 'esm', absent: new Set() };
   for (;;) {
     try {
-      return await bundled(attempt, inputs);
+      return await tryBundle(attempt, inputs);
     } catch (error) {
       const { errors = [] } = error as Partial<BuildFailure>;
-      const next = mended(attempt, errors);
+      const next = mendAttempt(attempt, errors);
       if (next === undefined) throw error;
       attempt = next;
     }

@@ -116,7 +116,7 @@ class Restarter implements Restarts {
     const { failures = 0, sinceUs = now } = streak ?? {};
     const isLoop = failures >= loopFailuresMin && now - sinceUs >= this.#toleratedUs(id, policy);
     const data = { ranUs, failures, failingUs: now - sinceUs, backOffUs: isLoop ? null : backOffUs };
-    recorder.observe(id, 'world-restart-decided', data, true);
+    recorder.observe(id, 'world-restart-decided', data);
     if (isLoop) return;
 
     // The run must end although a job repeats for ever, or a program fails under a fault that never ends.

@@ -27,7 +27,7 @@ function withoutComments(text: string): string {
 }
 
 /** `parse` is V8's, which would take a text without a zone for the local time of the real machine. */
-function parsed(text: string, zone: TimeZone, parse: (text: string) => number): number {
+function parseInZone(text: string, zone: TimeZone, parse: (text: string) => number): number {
   const bare = withoutComments(text);
   const timeMs = parse(text);
   // V8 reads what only resembles an ISO date, such as 0001-13-01, by its rules for other texts.
@@ -99,12 +99,12 @@ export function hideLocalTime(realm: Realm, zone: TimeZone, nowMs: () => number)
     Reflect.set(RealDate.prototype, name, realm.lend(method, name));
   }
   RealDate.now = realm.own(nowMs, 'now');
-  RealDate.parse = realm.lend((text: string) => parsed(String(text), zone, parse), 'parse');
+  RealDate.parse = realm.lend((text: string) => parseInZone(String(text), zone, parse), 'parse');
   const timeOf = (given: unknown[]): unknown => {
     if (given.length === 0) return nowMs();
     if (given.length > 1) return zone.timeOfLocal(RealDate.UTC(...(given as [number, number])));
     const value = primitiveOf(given[0]);
-    return typeof value === 'string' ? parsed(value, zone, parse) : value;
+    return typeof value === 'string' ? parseInZone(value, zone, parse) : value;
   };
   realm.global.Date = RealDate.prototype.constructor = new Proxy(RealDate, {
     construct: (target, given, kind) => Reflect.construct(target, [timeOf(given)], kind) as Date,

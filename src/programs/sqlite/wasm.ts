@@ -33,14 +33,16 @@ function compileSqlite(): WebAssembly.Module {
 
 /** A table takes only WebAssembly functions, so this module imports a function as `f.f` and exports it as `f`. */
 function compileAdapter(signature: Signature): WebAssembly.Module {
-  const sized = (bytes: number[]): number[] => [bytes.length, ...bytes];
-  const types = signature.split(':').flatMap((part) => sized(Array.from(part, (type) => (type === 'j' ? 0x7e : 0x7f))));
-  const name = sized(['f'.charCodeAt(0)]);
+  const prefixWithLength = (bytes: number[]): number[] => [bytes.length, ...bytes];
+  const types = signature
+    .split(':')
+    .flatMap((part) => prefixWithLength(Array.from(part, (type) => (type === 'j' ? 0x7e : 0x7f))));
+  const name = prefixWithLength(['f'.charCodeAt(0)]);
 
   const header = [0, 0x61, 0x73, 0x6d, 1, 0, 0, 0];
-  const typeSection = [1, ...sized([1, 0x60, ...types])];
-  const importSection = [2, ...sized([1, ...name, ...name, 0, 0])];
-  const exportSection = [7, ...sized([1, ...name, 0, 0])];
+  const typeSection = [1, ...prefixWithLength([1, 0x60, ...types])];
+  const importSection = [2, ...prefixWithLength([1, ...name, ...name, 0, 0])];
+  const exportSection = [7, ...prefixWithLength([1, ...name, 0, 0])];
   return new WebAssembly.Module(Uint8Array.of(...header, ...typeSection, ...importSection, ...exportSection));
 }
 

@@ -23,12 +23,12 @@ export const filePath = String.raw`(?!\/)(?!(?:.*\/)?\.\.(?:\/|$))[^\s\p{Cc}](?:
 const pathForm = 'a path under the folder of the scenario or of the data';
 const ownForm = `csv:FILE, parquet:FILE, jsonl:FILE, numpy:FILE, safetensors:FILE or images:FOLDER with ${pathForm}`;
 
-const matching = (pattern: string, form: string): Schema.String =>
+const textMatching = (pattern: string, form: string): Schema.String =>
   Schema.String.annotate({ expected: form, description: form }).check(
     Schema.isPattern(new RegExp(pattern, 'u'), { expected: form }),
   );
-const OwnDataset = matching(`^(?:${ownFormats.join('|')}):${filePath}$`, ownForm);
-export const FilePath = matching(`^${filePath}$`, pathForm);
+const OwnDataset = textMatching(`^(?:${ownFormats.join('|')}):${filePath}$`, ownForm);
+export const FilePath = textMatching(`^${filePath}$`, pathForm);
 export const imageSideMax = 1_024;
 const Side = between(1, imageSideMax);
 /** A column by its name, or by its number from 1 where the columns have none. */

@@ -41,14 +41,14 @@ export function missingThere(
   for (const { teller, texts } of heard) {
     const known = theirs.find((one) => one.teller === teller)?.count ?? 0;
     if (known < texts.length) {
-      missing.push({ teller, first: known + 1, texts: fitting(texts.slice(known, known + textsPerFrameMax)) });
+      missing.push({ teller, first: known + 1, texts: takeFittingTexts(texts.slice(known, known + textsPerFrameMax)) });
     }
   }
   return missing;
 }
 
 /** The longest prefix of `texts` that fits into one frame; at least one text. */
-function fitting(texts: readonly string[]): readonly string[] {
+function takeFittingTexts(texts: readonly string[]): readonly string[] {
   let bytes = 0;
   const tooMany = texts.findIndex((text, index) => (bytes += text.length) > textBytesPerFrameMax && index > 0);
   return tooMany < 0 ? texts : texts.slice(0, tooMany);

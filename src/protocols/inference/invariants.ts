@@ -112,7 +112,7 @@ const shortPause = following('the next token comes within 2 s of a kill', 'alway
     : `had no token for ${((at - killedAt) / 1e6).toFixed(2)} s after a kill`;
 });
 
-const atTheEnd = (name: string, mayFail: boolean) =>
+const atTheEnd = (name: string, { mayFail }: { readonly mayFail: boolean }) =>
   following(name, 'eventually', ({ kind }, _, { open, ended, failure }) => {
     if (kind !== 'world-run-ended') return irrelevant;
     const [first] = Object.keys(open).sort();
@@ -143,8 +143,8 @@ const sometimesReplaced = (name: string, reason: Dismissal) =>
 export const inferenceInvariants: readonly Property[] = [rightTokens, orderedTokens, justConvictions];
 
 export const inferencePhrases: readonly Property[] = [
-  atTheEnd('every request for tokens ends', true),
-  atTheEnd('every request for tokens is completed', false),
+  atTheEnd('every request for tokens ends', { mayFail: true }),
+  atTheEnd('every request for tokens is completed', { mayFail: false }),
   shortPause,
   sometimesReplaced('a dead server was replaced', 'linkDown'),
   sometimesReplaced('a slow server was replaced', 'slow'),

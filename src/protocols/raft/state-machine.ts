@@ -80,7 +80,7 @@ const commandOf = (entry: object) => ({ command: (entry as { readonly command: n
 const nothing = () => ({});
 
 /** Every member observes every command, so a large one is named by its hash. */
-function described(command: Value): Value {
+function describeCommand(command: Value): Value {
   const bytes = encodedSize(command);
   return bytes <= limits.frameBytesMax ? command : { bytes, hash: toHex(murmur128(encode(command))) };
 }
@@ -100,7 +100,7 @@ function contentsOf<Command extends Value, State extends Value>(
     announced: nothing,
     sentWith: nothing,
     heard: nothing,
-    describe: ({ command }) => ({ command: described(command) }),
+    describe: ({ command }) => ({ command: describeCommand(command) }),
     describeCheckpoint: nothing,
     bytesOf: (held) => encodedSize('command' in held ? held.command : held.state),
     split: ({ state }) => ({ header: {}, rows: piecesOf(encode(state)) }),

@@ -122,7 +122,7 @@ export class PerfettoTracks {
   annotateText(name: string, text: string): this {
     const annotation = this.#fields.open(TrackEvent.debugAnnotations);
     const start = this.#fields.open(DebugAnnotation.stringValue);
-    this.output.text(shortened(printable(text)));
+    this.output.text(shortenText(printable(text)));
     this.#fields.close(start);
     return this.#endAnnotation(annotation, name);
   }
@@ -132,7 +132,7 @@ export class PerfettoTracks {
     const annotation = this.#fields.open(TrackEvent.debugAnnotations);
     const start = this.#fields.open(DebugAnnotation.stringValue);
     if (output.json(value, limits.frameBytesMax).length - start > textMax) {
-      output.text(shortened(output.takeText(start)));
+      output.text(shortenText(output.takeText(start)));
     }
     this.#fields.close(start);
     return this.#endAnnotation(annotation, name);
@@ -189,4 +189,4 @@ export class PerfettoTracks {
   }
 }
 
-const shortened = (text: string): string => abridged(text, textMax);
+const shortenText = (text: string): string => abridged(text, textMax);

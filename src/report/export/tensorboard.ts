@@ -93,7 +93,7 @@ class EventFile {
     this.#beginUnixUs = beginUnixUs;
     this.#writer.double(eventFields.wallTime, seconds(beginUnixUs));
     this.#writer.literal(eventFields.fileVersion, literal('brain.Event:2'));
-    this.#records.push(framed(this.#output.take()));
+    this.#records.push(frameRecord(this.#output.take()));
   }
 
   get isFull(): boolean {
@@ -142,12 +142,12 @@ class EventFile {
     writeValue(writer);
     writer.close(value);
     writer.close(summary);
-    this.#records.push(framed(this.#output.take()));
+    this.#records.push(frameRecord(this.#output.take()));
   }
 }
 
 /** A TFRecord: the length in eight bytes and the content, each followed by its checksum. */
-function framed(content: Uint8Array): Uint8Array {
+function frameRecord(content: Uint8Array): Uint8Array {
   const record = Buffer.allocUnsafe(content.length + 16);
   record.writeBigUInt64LE(BigInt(content.length));
   record.writeUInt32LE(maskedChecksum(record.subarray(0, 8)), 8);

@@ -24,23 +24,23 @@ function scenarioLines(digest: ScenarioDigest): string[] {
   lines.push(...aborted.flatMap(abortLines));
   if (failures.length + aborted.length === 0) {
     const told = facts.flatMap(factLines);
-    lines.push(...told.toSpliced(lacksFaults === true ? 0 : told.length, 0, labelled('next', next)));
+    lines.push(...told.toSpliced(lacksFaults === true ? 0 : told.length, 0, labelledLine('next', next)));
   } else {
     const assumed = facts.filter(({ isAssumed }) => isAssumed);
-    lines.push(...assumed.map(({ label, parts }) => labelled(label, parts.join('; '))));
+    lines.push(...assumed.map(({ label, parts }) => labelledLine(label, parts.join('; '))));
     lines.push(...facts.filter(({ isShownBesideFailures }) => isShownBesideFailures).flatMap(factLines));
   }
-  return [...lines, labelled('details', page ?? '--out DIR writes a page with them')];
+  return [...lines, labelledLine('details', page ?? '--out DIR writes a page with them')];
 }
 
-const labelled = (label: string, text: string): string => `  ${label.padEnd(10)}  ${text}`;
+const labelledLine = (label: string, text: string): string => `  ${label.padEnd(10)}  ${text}`;
 
 function factLines({ label, parts, isList, isWhole }: DigestFact): string[] {
-  if (isList !== true) return [labelled(label, factText(parts))];
-  if (isWhole === true) return parts.map((part, index) => labelled(index === 0 ? label : '', part));
+  if (isList !== true) return [labelledLine(label, factText(parts))];
+  if (isWhole === true) return parts.map((part, index) => labelledLine(index === 0 ? label : '', part));
   const shown = parts.length <= listLinesMax ? [...parts] : parts.slice(0, listLinesMax - 1);
   if (shown.length < parts.length) shown.push(`… and ${parts.length - shown.length} more`);
-  return shown.map((part, index) => labelled(index === 0 ? label : '', abridged(part, factLengthMax)));
+  return shown.map((part, index) => labelledLine(index === 0 ? label : '', abridged(part, factLengthMax)));
 }
 
 /** In a line that is too long, no part crowds out the others. */

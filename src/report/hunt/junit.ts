@@ -52,16 +52,16 @@ function element(tag: string, attributes: Attributes, children: readonly string[
 }
 
 function textElement(tag: string, attributes: Attributes, lines: readonly string[]): string {
-  return `${startTag(tag, attributes)}${lines.map(escaped).join('\n')}</${tag}>`;
+  return `${startTag(tag, attributes)}${lines.map(escapeXml).join('\n')}</${tag}>`;
 }
 
 function startTag(tag: string, attributes: Attributes): string {
-  const pairs = Object.entries(attributes).map(([key, value]) => ` ${key}="${escaped(String(value))}"`);
+  const pairs = Object.entries(attributes).map(([key, value]) => ` ${key}="${escapeXml(String(value))}"`);
   return `<${tag}${pairs.join('')}>`;
 }
 
 /** XML 1.0 cannot hold control characters, U+FFFE or U+FFFF, not even as references. */
-function escaped(text: string): string {
+function escapeXml(text: string): string {
   return printableLines(text)
     .replaceAll(/[\uFFFE\uFFFF]/gu, '\uFFFD')
     .replaceAll(/[&<>"\n\t]/gu, (character) => `&#${character.charCodeAt(0)};`);

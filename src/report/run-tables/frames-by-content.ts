@@ -129,17 +129,17 @@ function nameOf(definition: MessageDefinition | undefined, message: ValueMap): s
 }
 
 /** A step of FNV-1a, on words. */
-const mixed = (hash: number, word: number): number => Math.imul(hash ^ word, 0x0100_0193);
+const mixIntoHash = (hash: number, word: number): number => Math.imul(hash ^ word, 0x0100_0193);
 
 /** Continues a hash with the numbers, texts and bytes of a value. */
 function hashOf(value: Value, before: number): number {
-  if (typeof value === 'number') return mixed(mixed(before, value), value * 0x1_0000_0000);
-  if (typeof value === 'boolean' || value === null) return mixed(before, value === true ? 1 : 2);
+  if (typeof value === 'number') return mixIntoHash(mixIntoHash(before, value), value * 0x1_0000_0000);
+  if (typeof value === 'boolean' || value === null) return mixIntoHash(before, value === true ? 1 : 2);
   let hash = before;
   if (typeof value === 'string') {
-    for (let index = 0; index < value.length; index += 1) hash = mixed(hash, value.charCodeAt(index));
+    for (let index = 0; index < value.length; index += 1) hash = mixIntoHash(hash, value.charCodeAt(index));
   } else if (value instanceof Uint8Array) {
-    for (let index = 0; index < value.length; index += 1) hash = mixed(hash, value[index]!);
+    for (let index = 0; index < value.length; index += 1) hash = mixIntoHash(hash, value[index]!);
   } else if (Array.isArray(value)) for (const element of value) hash = hashOf(element, hash);
   else for (const key in value) hash = hashOf((value as ValueMap)[key]!, hash);
   return hash;

@@ -58,7 +58,7 @@ function faultLanes(faults: readonly FaultTime[]): Entry[][] {
 
 function faultEntry({ id, words, beginUs, endUs, hits, nodes }: FaultTime, lane: string): Entry {
   const who = nodes.length === 0 ? '' : `: ${nodes.slice(0, 8).join(', ')}${nodes.length > 8 ? ' …' : ''}`;
-  const detail = `${id}, ${shortened(words)}, ${counted(hits, 'hit')}${who}`;
+  const detail = `${id}, ${shortenWords(words)}, ${counted(hits, 'hit')}${who}`;
   if (endUs > beginUs) return { lane, what: 'fault', begin_s: seconds(beginUs), end_s: seconds(endUs), detail };
   return { lane, what: 'fault', moment_s: seconds(beginUs), detail };
 }
@@ -85,6 +85,6 @@ function laneOf(spans: readonly TimelineSpan[]): Entry[] {
 
 const wordsMax = 90;
 
-function shortened(words: string): string {
+function shortenWords(words: string): string {
   return words.length <= wordsMax ? words : `${truncated(words, wordsMax)}…`;
 }

@@ -32,7 +32,7 @@ const skewMax = 0.02;
  */
 export function estimateText(
   { n = 0, mean, low, high }: Pick<Estimate, 'mean' | 'low' | 'high'> & { readonly n?: number },
-  isShare: boolean,
+  { isShare }: { readonly isShare: boolean },
 ): string {
   // Only a ratio whose divisor may be 0 has several values and no interval.
   if (n > 1 && low === null) return `${figureText(mean)} (unbounded)`;
@@ -45,7 +45,8 @@ export function estimateText(
 }
 
 /** The mean of a cell with its 95 % interval. */
-export const intervalText = ({ estimate, measure }: CellEstimate): string => estimateText(estimate, measure.isShare);
+export const intervalText = ({ estimate, measure }: CellEstimate): string =>
+  estimateText(estimate, { isShare: measure.isShare });
 
 /**
  * The mean of a cell and its standard deviation, both with the same decimals: `0.853 ± 0.012`, `87.3 ± 4.5`. A figure
@@ -53,7 +54,7 @@ export const intervalText = ({ estimate, measure }: CellEstimate): string => est
  */
 export function deviationText({ estimate, deviation }: CellEstimate): string {
   const { mean } = estimate;
-  if (mean === null || deviation === undefined) return estimateText(estimate, true);
+  if (mean === null || deviation === undefined) return estimateText(estimate, { isShare: true });
   const size = Math.max(Math.abs(mean), deviation ?? 0);
   const exponent = Number(size.toExponential().split('e')[1]);
   const decimals = size >= 1_000 ? 0 : size >= 10 ? 1 : Math.min(12, Math.max(3, 2 - exponent));

@@ -46,7 +46,9 @@ export function regionsTable(
       String(cell.labels[y.name]),
       region,
       `${figure}\n${roundsText(first)}`.trim(),
-      [...regions, ...marks].map((claim) => `${claim.of} ${estimateText(of(claim).estimate, false)}`).join('; '),
+      [...regions, ...marks]
+        .map((claim) => `${claim.of} ${estimateText(of(claim).estimate, { isShare: false })}`)
+        .join('; '),
     ];
   });
   return { columns: [...placeColumns, 'x', 'y', 'region', 'text', 'figures'], rows };

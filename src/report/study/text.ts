@@ -12,6 +12,6 @@ export function cellLines({ plan, estimates }: StudySummary): string[] {
 
 function measureText(ofCell: CellEstimate): string {
   const { column, unit, isShare } = ofCell.measure;
-  const figure = `${column} ${estimateText(ofCell.estimate, isShare)}${unit === '' || isShare || unit === 'share' ? '' : ` ${unit}`}`;
+  const figure = `${column} ${estimateText(ofCell.estimate, { isShare })}${unit === '' || isShare || unit === 'share' ? '' : ` ${unit}`}`;
   return withRemarks(figure, ofCell);
 }

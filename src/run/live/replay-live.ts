@@ -154,7 +154,7 @@ class LiveReplay {
     };
     let entries = 0;
     for (const placed of mergedJournals(place, ended)) {
-      if ((entries += 1) % turnEntries === 0 && (await this.#isInterrupted(placed))) return interrupted();
+      if ((entries += 1) % turnEntries === 0 && (await this.#isInterrupted(placed))) return interruptedFinding();
       const difference = this.#take(placed, inputs);
       if (this.#damage !== '') return finding(placed, this.#damage);
       if (difference !== undefined) return finding(placed, difference);
@@ -228,7 +228,7 @@ function finding(placed: PlacedEntry | undefined, message: string): Finding {
   return { class: 'nondeterministic', property: '', at: entry?.at ?? 0, node, event, message, facts: [] };
 }
 
-function interrupted(): Finding {
+function interruptedFinding(): Finding {
   return {
     class: 'interrupted',
     property: '',

@@ -82,8 +82,8 @@ export class ToldRun {
     this.#now = Math.max(this.#now, event.at);
     if (event.kind === 'hit') this.#recorder.hit(event.fault, event.what, event.node);
     else if (event.kind === 'left') {
-      this.#recorder.observe(event.node, 'world-left', { incarnation: event.incarnation, how: 'leave' }, true);
-    } else this.#recorder.observe(event.node, 'world-killed', { incarnation: event.incarnation, how: event.how }, true);
+      this.#recorder.observe(event.node, 'world-left', { incarnation: event.incarnation, how: 'leave' });
+    } else this.#recorder.observe(event.node, 'world-killed', { incarnation: event.incarnation, how: event.how });
   }
 
   #tellEntry({ node, incarnation, entry }: PlacedEntry): void {
@@ -127,7 +127,8 @@ export class ToldRun {
           sentFrame(node, incarnation, entry),
         );
       case 'observed':
-        return recorder.observe(node, entry.kind, entry.data, entry.kind.startsWith('world-') || this.#isHonest(node));
+        if (entry.kind.startsWith('world-')) return recorder.observe(node, entry.kind, entry.data);
+        return recorder.observeBy(recorder.nodeOf(node), entry.kind, entry.data, this.#isHonest(node), undefined);
       case 'fate':
         return recorder.fate(namedFrame(entry.frame), entry.fate);
       case 'hit':
@@ -137,7 +138,7 @@ export class ToldRun {
       case 'state':
         return;
       case 'end':
-        if (entry.how === 'finished') recorder.observe(node, 'world-left', { incarnation, how: 'leave' }, true);
+        if (entry.how === 'finished') recorder.observe(node, 'world-left', { incarnation, how: 'leave' });
     }
   }
 
@@ -148,7 +149,7 @@ export class ToldRun {
   #tellAdversary(node: NodeId): void {
     const wrapping = this.#cast.get(node)?.wrapping;
     if (wrapping !== undefined) {
-      this.#recorder.observe(node, 'world-adversary-started', { as: wrapping.definition.name }, true);
+      this.#recorder.observe(node, 'world-adversary-started', { as: wrapping.definition.name });
     }
   }
 }

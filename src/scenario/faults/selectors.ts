@@ -63,7 +63,7 @@ const otherKeys: ReadonlySet<string> = new Set(['id', 'ids', 'region']);
 function selectedBy(key: string, value: unknown, place: SelectorPlace, context: ResolveContext): readonly NodeId[] {
   if (key === 'region') return inRegion(value as string, place.path, context);
   if (!otherKeys.has(key)) return selectFromRole(key, value as RoleSelection, place, context);
-  return named([value as string | readonly string[]].flat(), place.path, context);
+  return resolveNamedNodes([value as string | readonly string[]].flat(), place.path, context);
 }
 
 /** All nodes in a region of the latency table: a zone that fails as a whole. */
@@ -127,12 +127,12 @@ interface StateNode {
 /** Names of a role's labels, and of the states and tags of its chart, nested ones too. */
 function statesOf(role: string, context: ResolveContext): Set<string> {
   const names = new Set(versionsOf(context.vocabulary, role).flatMap(({ labels = [] }) => labels));
-  const visit = (node: StateNode, top: boolean): void => {
+  const visit = (node: StateNode, { top }: { readonly top: boolean }): void => {
     if (!top) names.add(node.key);
     for (const tag of node.tags) names.add(tag);
-    for (const child of Object.values(node.states)) visit(child as StateNode, false);
+    for (const child of Object.values(node.states)) visit(child as StateNode, { top: false });
   };
-  for (const { machine } of versionsOf(context.vocabulary, role)) visit(machine.root, true);
+  for (const { machine } of versionsOf(context.vocabulary, role)) visit(machine.root, { top: true });
   return names;
 }
 
@@ -199,7 +199,7 @@ export function rankedByHash(nodes: readonly NodeId[], key: DrawKey): NodeId[] {
   return [...nodes].sort((a, b) => rank.get(a)! - rank.get(b)! || compareNodeIds(a, b));
 }
 
-function named(ids: readonly string[], path: KeyPath, context: ResolveContext): readonly NodeId[] {
+function resolveNamedNodes(ids: readonly string[], path: KeyPath, context: ResolveContext): readonly NodeId[] {
   const everybody = new Set(allNodes(context));
   if (ids.length === 0) context.report(path, 'matches nothing: the list is empty');
   for (const id of ids) if (!everybody.has(id)) reportUnknown(context, path, 'node', id, everybody);

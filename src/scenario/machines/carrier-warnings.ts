@@ -15,7 +15,9 @@ export function withCarrierWarnings(loaded: Extract<Loaded, { kind: 'loaded' }>,
     describeUnreachable(rule, scenario, registry).map((message) => warningText({ ...place([key, index]), message })),
   );
 
-  const problems = isDeployed ? [] : [...fixedRosterProblems(loaded, false), ...findPassengerProblems(loaded, key)];
+  const problems = isDeployed
+    ? []
+    : [...fixedRosterProblems(loaded, { isRosterSigned: false }), ...findPassengerProblems(loaded, key)];
   const undeployable = problems.map((problem) => `${warningText(problem)}. orrery deploy refuses this.`);
   return { ...loaded, notes: [...notes, ...unreachable, ...undeployable] };
 }

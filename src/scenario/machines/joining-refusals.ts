@@ -34,7 +34,10 @@ function listPlainNetworkProblems({ scenario, registry, place }: LoadedScenario,
 }
 
 /** The problems of a deployment that admits strangers or invited nodes, but whose scenario needs a fixed roster. */
-export function fixedRosterProblems(loaded: LoadedScenario, isRosterSigned: boolean): Problem[] {
+export function fixedRosterProblems(
+  loaded: LoadedScenario,
+  { isRosterSigned }: { readonly isRosterSigned: boolean },
+): Problem[] {
   const { scenario, registry, place } = loaded;
   const plainNetworkProblems = listPlainNetworkProblems(loaded, isRosterSigned);
   if (plainNetworkProblems.length > 0) return plainNetworkProblems;

@@ -69,7 +69,7 @@ export function learnFromEnvironment(folders: readonly string[]): void {
 }
 
 /** In code, only a literal with a digit counts: `password: body.password` and `credentials: 'same-origin'` do not. */
-function listSecretLiterals(text: string, isCode: boolean): string[] {
+function listSecretLiterals(text: string, { isCode }: { readonly isCode: boolean }): string[] {
   return findCredentials(text).flatMap(([start, end]) => {
     const isInUrl = text[end] === '@';
     const found = text.slice(start, end).replace(isInUrl ? /^[^:]*:/u : '', '');
@@ -79,9 +79,11 @@ function listSecretLiterals(text: string, isCode: boolean): string[] {
 }
 
 function listSecretsOfFile([path, text]: readonly [string, string]): string[] {
-  if (/\.[cm]?[jt]sx?$/u.test(path)) return listSecretLiterals(text, true);
+  if (/\.[cm]?[jt]sx?$/u.test(path)) return listSecretLiterals(text, { isCode: true });
   if (/\.env(?:\.[^/]*)?$/u.test(path)) return listSecretVariables(parseEnv(text));
-  return /\.(?:json|ya?ml|toml|ini|conf)$/u.test(path) ? listSecretLiterals(text, path.endsWith('package.json')) : [];
+  return /\.(?:json|ya?ml|toml|ini|conf)$/u.test(path)
+    ? listSecretLiterals(text, { isCode: path.endsWith('package.json') })
+    : [];
 }
 
 /** The credentials in a program's start script and its own small files. */

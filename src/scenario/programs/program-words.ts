@@ -98,11 +98,11 @@ function textsIn(program: SourceNode): (readonly [KeyPath, SourceNode])[] {
   ];
 }
 
-function mapped(node: SourceNode, change: (part: SourceNode) => SourceNode): SourceNode {
+function mapSourceParts(node: SourceNode, change: (part: SourceNode) => SourceNode): SourceNode {
   if (node.kind === 'scalar') return change(node);
-  if (node.kind === 'list') return { ...node, items: node.items.map((item) => mapped(item, change)) };
+  if (node.kind === 'list') return { ...node, items: node.items.map((item) => mapSourceParts(item, change)) };
   const entries = [...node.entries].map(
-    ([key, entry]) => [key, { ...entry, node: mapped(entry.node, change) }] as const,
+    ([key, entry]) => [key, { ...entry, node: mapSourceParts(entry.node, change) }] as const,
   );
   return { ...node, entries: new Map(entries) };
 }
@@ -111,7 +111,7 @@ function mapped(node: SourceNode, change: (part: SourceNode) => SourceNode): Sou
 export function withProgramTexts(root: SourceNode): SourceNode {
   const texts = new Set(programsIn(root).flatMap(([, program]) => textsIn(program).map(([, node]) => node)));
   if (texts.size === 0) return root;
-  return mapped(root, (node) => {
+  return mapSourceParts(root, (node) => {
     if (!texts.has(node) || node.kind !== 'scalar' || node.value === null) return node;
     return { kind: 'scalar', at: node.at, value: node.written ?? String(node.value) };
   });
@@ -173,8 +173,9 @@ function wrongWithProgram(program: SourceNode, roles: readonly string[]): readon
   const { properties, http, hostAliases = {} } = decoded.value as DecodedProgram;
   const aliasProblems = Object.entries(hostAliases).flatMap(([alias, target]) => wrongWithAlias(alias, target, roles));
   if (aliasProblems.length > 0) return aliasProblems;
-  if (isPostgresFile((decoded.value as DecodedProgram).program))
+  if (isPostgresFile((decoded.value as DecodedProgram).program)) {
     return wrongWithPostgres(decoded.value as DecodedProgram);
+  }
   if (properties !== undefined && !isModulePath(properties)) {
     return [{ path: ['properties'], message: 'expected the path of a module, such as ./checks.ts' }];
   }

@@ -35,7 +35,10 @@ interface Reader {
   readonly undeclared?: readonly string[];
 }
 
-const readerOf = ({ name, watches, watchesUndeclared = [] }: Property, isInvariant: boolean): Reader => ({
+const readerOf = (
+  { name, watches, watchesUndeclared = [] }: Property,
+  { isInvariant }: { readonly isInvariant: boolean },
+): Reader => ({
   what: 'expectation',
   name,
   isInvariant,
@@ -48,8 +51,8 @@ type ReaderOwner = Pick<RoleDefinition, 'protocols' | 'invariants' | 'phrases' |
 
 function readersOf(role: ReaderOwner): Reader[] {
   return [role, ...role.protocols].flatMap(({ invariants = [], phrases = [], measures = [] }): Reader[] => [
-    ...invariants.map((property) => readerOf(property, true)),
-    ...phrases.map((property) => readerOf(property, false)),
+    ...invariants.map((property) => readerOf(property, { isInvariant: true })),
+    ...phrases.map((property) => readerOf(property, { isInvariant: false })),
     ...measures.map(({ name, kind }) => ({ what: 'measure' as const, name, isInvariant: false, kinds: [kind] })),
   ]);
 }

@@ -97,7 +97,7 @@ function problemsOf(issue: Issue, path: KeyPath, root: unknown, depth: number): 
       return issue.issues.flatMap((inner) => problemsOf(inner, path, root, depth));
     case 'AnyOf':
       if (issue.issues.length > 0) return issue.issues.flatMap((inner) => problemsOf(inner, path, root, depth));
-      return [expected(path, issue.ast, valueAt(root, path.slice(depth)))];
+      return [describeExpectedValue(path, issue.ast, valueAt(root, path.slice(depth)))];
     case 'Filter': {
       const form = issue.filter.annotations?.['expected'];
       if (typeof form !== 'string') return problemsOf(issue.issue, path, root, depth);
@@ -108,7 +108,7 @@ function problemsOf(issue: Issue, path: KeyPath, root: unknown, depth: number): 
     case 'MissingKey':
       return [{ path, message: issue.annotations?.messageMissingKey ?? 'is missing' }];
     case 'InvalidType':
-      return [expected(path, issue.ast, valueAt(root, path.slice(depth)))];
+      return [describeExpectedValue(path, issue.ast, valueAt(root, path.slice(depth)))];
     default: {
       const annotations = issue._tag === 'OneOf' ? undefined : issue.annotations;
       const message = annotations?.message ?? annotations?.['expected'];
@@ -144,7 +144,7 @@ function withNearest(problem: SchemaProblem, nearest: string | undefined): Schem
 /** Lists of words longer than this are not written out in a message. */
 const listedLettersMax = 80;
 
-function expected(path: KeyPath, ast: AST.AST, actual: unknown): SchemaProblem {
+function describeExpectedValue(path: KeyPath, ast: AST.AST, actual: unknown): SchemaProblem {
   const literals = literalsOf(ast);
   if (typeof actual === 'string' && literals.length > 0) {
     const nearest = nearestWord(actual, literals);

@@ -58,7 +58,8 @@ export function* mendings(lines: readonly string[], fault: LineFault): Generator
   if (fault.code === 'MISSING_CHAR' && open >= 0) yield* proposeTextMendings(lines, open);
 }
 
-const replacing = (lines: readonly string[], index: number, line: string): readonly string[] => lines.with(index, line);
+const replaceLine = (lines: readonly string[], index: number, line: string): readonly string[] =>
+  lines.with(index, line);
 
 /** A key that is separated from its value by something other than a colon and a space. */
 const closeColon =
@@ -112,7 +113,7 @@ const otherDash = /^(?<indent> *)(?:[\u2010-\u2015\u2212\uFE58\uFE63\uFF0D•] *
 function* proposeSignMendings(lines: readonly string[], index: number): Generator<Mending> {
   const line = lines[index]!;
   const mend = (changed: string, why: string, sure = true): Mending[] =>
-    changed === line ? [] : [{ lines: replacing(lines, index, changed), sure, why, shown: index }];
+    changed === line ? [] : [{ lines: replaceLine(lines, index, changed), sure, why, shown: index }];
   const spaced = line.replaceAll(otherSpaces, ' ');
   yield* mend(spaced, 'a space here is a no-break or other special space');
   yield* mend(spaced.replace(otherDash, '$<indent>- '), 'an item of a list begins with "- "');
@@ -135,7 +136,7 @@ function* proposeIndentationMendings(lines: readonly string[], index: number, { 
   const before = lines.findLastIndex((other, place) => place < index && !isBlank(other));
   if (before < 0) return;
   if (lines.findIndex((other) => !isBlank(other)) === before && indentOf(lines[before]!) > indentOf(line)) {
-    const changed = replacing(lines, before, `${' '.repeat(indentOf(line))}${lines[before]!.trimStart()}`);
+    const changed = replaceLine(lines, before, `${' '.repeat(indentOf(line))}${lines[before]!.trimStart()}`);
     yield { lines: changed, sure: false, why: whyIndentation, shown: before };
   }
   // The possible indentations. The lines under "- key: value" continue at the column of the key.
@@ -157,7 +158,7 @@ function* proposeIndentationMendings(lines: readonly string[], index: number, { 
     .sort((a, b) => Math.abs(a - currentIndent) - Math.abs(b - currentIndent) || b - a);
   for (const level of nearest) {
     const moved = `${' '.repeat(level)}${line.trimStart()}`;
-    yield { lines: replacing(lines, index, moved), sure: false, why: whyIndentation, shown: index };
+    yield { lines: replaceLine(lines, index, moved), sure: false, why: whyIndentation, shown: index };
   }
 }
 
@@ -177,7 +178,7 @@ function* proposeFlowMendings(lines: readonly string[], index: number, { column 
     const after = line.slice(decimal['head']!.length + 1 + decimal['tail']!.length);
     const changed = `${decimal['head']}${whole ? '' : '.'}${decimal['tail']}${after}`;
     yield {
-      lines: replacing(lines, index, changed),
+      lines: replaceLine(lines, index, changed),
       sure: !whole,
       why: 'a number cannot contain a comma here',
       shown: index,
@@ -188,20 +189,20 @@ function* proposeFlowMendings(lines: readonly string[], index: number, { column 
   const close = /^(?<key>[\p{L}_][\p{L}\p{N}_-]*):(?<value>\S.*)$/u.exec(piece)?.groups;
   if (close !== undefined) {
     const changed = `${before}${close['key']}: ${close['value']}${rest.slice(piece.length)}`;
-    yield { lines: replacing(lines, index, changed), sure: true, why: whyColon, shown: index };
+    yield { lines: replaceLine(lines, index, changed), sure: true, why: whyColon, shown: index };
   }
   const joined = /^(?<value>\S+) +(?<next>[\p{L}_][\p{L}\p{N}_-]*: .*)$/u.exec(piece)?.groups;
   if (joined !== undefined) {
     const changed = `${before}${joined['value']}, ${joined['next']}${rest.slice(piece.length)}`;
     yield {
-      lines: replacing(lines, index, changed),
+      lines: replaceLine(lines, index, changed),
       sure: false,
       why: 'a comma is missing between two keys',
       shown: index,
     };
   }
   const changed = `${before}${quoted(piece)}${rest.slice(piece.length)}`;
-  yield { lines: replacing(lines, index, changed), sure: reserved.test(piece), why: whyQuoted(piece), shown: index };
+  yield { lines: replaceLine(lines, index, changed), sure: reserved.test(piece), why: whyQuoted(piece), shown: index };
 }
 
 /**
@@ -224,7 +225,7 @@ function* proposeTextMendings(lines: readonly string[], index: number): Generato
     const isApostrophe = open === "'" && /^'\p{L}/u.test(value) && !/[:#]/u.test(value);
     const closed = isApostrophe ? quoted(value) : `${value}${open}`;
     yield {
-      lines: replacing(lines, index, `${head}${closed}${end}`),
+      lines: replaceLine(lines, index, `${head}${closed}${end}`),
       sure: false,
       why: 'a quotation mark is not closed',
       shown: index,
@@ -234,7 +235,7 @@ function* proposeTextMendings(lines: readonly string[], index: number): Generato
   if (/^".*\\.*"$/u.test(value)) {
     const changed = `${head}'${value.slice(1, -1).replaceAll("'", "''")}'${end}`;
     yield {
-      lines: replacing(lines, index, changed),
+      lines: replaceLine(lines, index, changed),
       sure: true,
       why: 'a backslash in double quotes begins an escape',
       shown: index,
@@ -253,7 +254,7 @@ function* proposeBracketMendings(lines: readonly string[], fault: number): Gener
     const line = lines[index];
     if (line === undefined) continue;
     const { changed, why } = withBrackets(line);
-    if (changed !== line) yield { lines: replacing(lines, index, changed), sure: false, why, shown: index };
+    if (changed !== line) yield { lines: replaceLine(lines, index, changed), sure: false, why, shown: index };
   }
 }
 

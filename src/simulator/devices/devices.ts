@@ -66,7 +66,7 @@ export class Devices implements WorldExtension {
       const first = parts.ways?.firstOf(id) ?? id;
       if (model === undefined) return undefined;
       const device =
-        made.get(first) ?? new Device(model, drawUniform(parts.chance.standing(`${first} charge`), purposes.device));
+        made.get(first) ?? new Device(model, drawUniform(parts.chance.fixedKey(`${first} charge`), purposes.device));
       made.set(first, device);
       this.#users.set(device, [...(this.#users.get(device) ?? []), index]);
       return device;
@@ -96,7 +96,7 @@ export class Devices implements WorldExtension {
       device.step(timeline.now, stepUs);
       if (device.isEmpty) {
         const running = users.map((index) => byIndex[index]!).filter(({ up }) => up);
-        for (const { id } of running) recorder.observe(id, 'world-battery-emptied', {}, true);
+        for (const { id } of running) recorder.observe(id, 'world-battery-emptied', {});
         for (const { id } of running) this.#parts.powerOff(id);
       }
       for (const index of users) this.tell(byIndex[index]!);
@@ -105,7 +105,7 @@ export class Devices implements WorldExtension {
   }
 
   /** A node starts or stops. A device is on while any of its nodes runs. */
-  setRunning(node: SimNode, isOn: boolean): void {
+  setRunning(node: SimNode, { isOn }: { readonly isOn: boolean }): void {
     const { byIndex, timeline } = this.#parts;
     const device = this.#devices[node.index];
     this.#lastReadings[node.index] = null;
@@ -132,7 +132,7 @@ export class Devices implements WorldExtension {
     const reading = device?.reading ?? plainDevice;
     if (told !== null && isSameReading(told, reading)) return;
     this.#lastReadings[node.index] = reading;
-    if (device !== undefined) this.#parts.recorder.observe(node.id, 'world-device-read', device.gauges, true);
+    if (device !== undefined) this.#parts.recorder.observe(node.id, 'world-device-read', device.gauges);
     tellDevice(this.#parts, node, reading);
   }
 
@@ -160,7 +160,7 @@ export class Devices implements WorldExtension {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     for (const [device, [first]] of this.#users) {
-      recorder.observe(byIndex[first!]!.id, 'world-device-used', device.useUntil(timeline.now), true);
+      recorder.observe(byIndex[first!]!.id, 'world-device-used', device.useUntil(timeline.now));
     }
   }
 

@@ -120,7 +120,7 @@ export class SimRadio implements WorldExtension {
   begin(): void {
     const { battery, scanOnUs, scanOffUs } = this.#environment;
     this.#devices = this.#parts.byIndex.map(({ id }) => {
-      const key = this.#parts.chance.standing(`${id} radio`);
+      const key = this.#parts.chance.fixedKey(`${id} radio`);
       const { leastJoules = 0, mostJoules = 0 } = battery ?? {};
       const joules = leastJoules + drawUniform(key, purposes.device) * (mostJoules - leastJoules);
       const scanPhaseUs = Math.floor(drawUniform(key, purposes.clock) * (scanOnUs + scanOffUs));
@@ -201,7 +201,7 @@ export class SimRadio implements WorldExtension {
     if (own !== undefined) return own.spend(this.#isScanning(index) ? (battery.scanWatts * stepUs) / 1_000_000 : 0);
     device.joules -= ((battery.idleWatts + (this.#isScanning(index) ? battery.scanWatts : 0)) * stepUs) / 1_000_000;
     if (device.joules > 0) return this.#tellCharge(this.#batteries[index]!);
-    this.#parts.recorder.observe(node.id, 'world-battery-emptied', {}, true);
+    this.#parts.recorder.observe(node.id, 'world-battery-emptied', {});
     this.#parts.powerOff(node.id);
   }
 
@@ -236,7 +236,7 @@ export class SimRadio implements WorldExtension {
     for (const { peer, isOpener } of this.#devices[index]!.ends) {
       const reason = isOpener ? this.#whyLinkEnds(index, peer, points) : '';
       if (reason === '') continue;
-      recorder.observe(byIndex[index]!.id, 'world-radio-unlinked', { peer: byIndex[peer]!.id, reason }, true);
+      recorder.observe(byIndex[index]!.id, 'world-radio-unlinked', { peer: byIndex[peer]!.id, reason });
       for (const [own, other] of [
         [index, peer],
         [peer, index],
@@ -307,7 +307,7 @@ export class SimRadio implements WorldExtension {
         { peer: other, incarnation: byIndex[own]!.hosted.incarnation, isOpener: own === index },
       ];
     }
-    recorder.observe(id, 'world-radio-linked', { peer: byIndex[peer]!.id }, true);
+    recorder.observe(id, 'world-radio-linked', { peer: byIndex[peer]!.id });
     for (const [own, other] of pairs) this.#inform(own, other, { type: 'linkUp', peer: byIndex[other]!.id });
   }
 

@@ -43,7 +43,7 @@ export interface DirectDependencies {
 
 /** A vault with the entropy of the same node in the simulator, so that both worlds draw the same noise. */
 function createVault({ id, role }: NodeSpecification, { cryptography, pure, chance }: DirectDependencies): Vault {
-  const entropy = chance.standing(`${id} vault`);
+  const entropy = chance.fixedKey(`${id} vault`);
   let draws = 0;
   return new Vault(role, {
     ...cryptography,

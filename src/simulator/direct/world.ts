@@ -181,7 +181,7 @@ export class DirectWorld implements RunningWorld {
     for (const node of this.#nodes.values()) {
       const { wrapping } = node.hosted;
       if (wrapping !== undefined) {
-        this.#recorder.observe(node.id, 'world-adversary-started', { as: wrapping.definition.name }, true);
+        this.#recorder.observe(node.id, 'world-adversary-started', { as: wrapping.definition.name });
       }
       node.start();
     }

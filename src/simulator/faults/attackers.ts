@@ -64,7 +64,7 @@ export class Attackers implements TransportPort, WorldExtension {
       markedBy: (node) => this.#node(node).secrets?.marked ?? [],
       inject: (from, to, message) => this.#inject(from, to, message),
       wakeAfter: (delayUs) => void timeline.push(timeline.now + delayUs, this.#nextKey(), { kind: 'attacker', fault }),
-      observe: (node, kind, data) => recorder.observe(node, kind, data, true),
+      observe: (node, kind, data) => recorder.observe(node, kind, data),
       hit: (what, node) => recorder.hit(fault, what, node),
     };
   }

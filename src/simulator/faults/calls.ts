@@ -93,7 +93,7 @@ export class SimCalls implements CallWorld, WorldExtension {
    * workload, perhaps before a reseed, and both must get the same key.
    */
   schedule(at: Micros, moment: string): void {
-    this.#parts.timeline.push(at, this.#parts.chance.standing(moment), { kind: 'call', moment });
+    this.#parts.timeline.push(at, this.#parts.chance.fixedKey(moment), { kind: 'call', moment });
   }
 
   nodesInState(role: string, state: string): NodeId[] {
@@ -136,7 +136,7 @@ export class SimCalls implements CallWorld, WorldExtension {
   }
 
   observe(node: NodeId, kind: string, data: ValueMap): void {
-    this.#parts.recorder.observe(node, kind, data, true);
+    this.#parts.recorder.observe(node, kind, data);
     this.#parts.world.triggerFaults(kind, data, node);
   }
 

@@ -213,7 +213,7 @@ export class Floods implements WorldExtension {
     const shares = [...this.#tallies.values()].map(([served, missed]) => served / (served + missed));
     if (shares.length === 0) return;
     const share = shares.reduce((sum, one) => sum + one, 0) / shares.length;
-    this.#parts.recorder.observe('', 'world-floods-ended', { share, clients: shares.length }, true);
+    this.#parts.recorder.observe('', 'world-floods-ended', { share, clients: shares.length });
     this.#tallies.clear();
   }
 

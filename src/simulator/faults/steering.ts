@@ -34,7 +34,7 @@ export const delayOf = ({ effect }: Fault): Micros => (effect.kind === 'link' ? 
 
 /** Adds a fault that begins later than the last event. */
 export function addFault({ timeline, chance, faults }: SteeredParts, fault: TimedFault): void {
-  const key = chance.standing(`fault ${fault.id} faultBegin`);
+  const key = chance.fixedKey(`fault ${fault.id} faultBegin`);
   faults.define(fault);
   timeline.push(fault.trigger.atUs, key, { kind: 'faultBegin', fault: fault.id });
 }
@@ -46,7 +46,7 @@ export function addBegunFault({ timeline, faults }: SteeredParts, fault: TimedFa
 }
 
 export function addReseed({ timeline, chance }: SteeredParts, { atUs, salt }: Reseed): void {
-  timeline.push(atUs, chance.standing(`reseed ${salt}`), { kind: 'reseed', salt });
+  timeline.push(atUs, chance.fixedKey(`reseed ${salt}`), { kind: 'reseed', salt });
 }
 
 /**

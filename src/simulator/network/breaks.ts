@@ -28,7 +28,7 @@ export class Breaks {
       if (!seemsOpenTo(connection, node)) continue;
       const branch = node === origin ? frameBranches.noticeToSender : frameBranches.noticeToReceiver;
       const notice = links.latency(numberedKey(key, branch), node, otherEndOf(connection, node));
-      this.#scheduleViewDown(connection, node, reason, world.now + notice, node !== origin);
+      this.#scheduleViewDown(connection, node, reason, world.now + notice, { remote: node !== origin });
     }
   }
 
@@ -66,7 +66,13 @@ export class Breaks {
     }
   }
 
-  #scheduleViewDown(connection: SimConnection, node: NodeId, reason: string, at: Micros, remote: boolean): void {
+  #scheduleViewDown(
+    connection: SimConnection,
+    node: NodeId,
+    reason: string,
+    at: Micros,
+    { remote }: { readonly remote: boolean },
+  ): void {
     const { world, chance } = this.#parts;
     const { number } = connection;
     const key = pairKey(chance, connection, `${node} down ${number}`);
@@ -133,7 +139,7 @@ export class Breaks {
     const back = links.latency(numberedKey(frame.drawKey, frameBranches.reset), frame.to, frame.from);
     // A program's other connections learn nothing from this, unless the peer's process is dead.
     const reason = world.isProgram(frame.from) && world.reachable(frame.to) !== 'closed' ? 'forgotten' : 'reset';
-    this.#scheduleViewDown(connection, frame.from, reason, world.now + there + back, true);
+    this.#scheduleViewDown(connection, frame.from, reason, world.now + there + back, { remote: true });
   }
 
   /** A node is gone: its process died, its power failed, or it left gracefully. */
@@ -151,7 +157,9 @@ export class Breaks {
     if (connection.cutSince >= 0 || world.isToldOfEnd(peer, node)) return;
     if (how === 'powerOff') this.watchSilence(connection, peer);
     else if (isFlushed) this.announceClose(connection);
-    else this.#scheduleViewDown(connection, peer, 'reset', world.now + links.latency(key, node, peer), true);
+    else {
+      this.#scheduleViewDown(connection, peer, 'reset', world.now + links.latency(key, node, peer), { remote: true });
+    }
   }
 
   /** The proxy that carries a connection is gone, with all that was in flight. */
@@ -188,7 +196,9 @@ export class Breaks {
     // What stalled in a partition is retransmitted within one time-out after its end.
     const resumed = own.stalled.length > 0 ? world.now + environment.retransmitUs : 0;
     const notice = world.now + links.latency(key, closedBy, peer);
-    this.#scheduleViewDown(connection, peer, 'closed', Math.max(notice, resumed, lastArrival(own)) + 1, true);
+    this.#scheduleViewDown(connection, peer, 'closed', Math.max(notice, resumed, lastArrival(own)) + 1, {
+      remote: true,
+    });
   }
 }
 

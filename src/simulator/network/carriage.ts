@@ -127,7 +127,7 @@ export class SimCarriage implements WorldExtension {
   recordLinkUse({ from, to, kind }: Frame): void {
     if (this.#linked.has(`${from} ${to}`)) return;
     this.#linked.add(`${from} ${to}`);
-    this.#parts.recorder.observe(from, 'world-link-used', { to, kind }, true);
+    this.#parts.recorder.observe(from, 'world-link-used', { to, kind });
   }
 
   #refuse({ from, to, kind, drawKey }: Frame, reason: string): void {

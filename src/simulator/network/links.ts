@@ -99,7 +99,7 @@ export class SimLinks {
   #regionOf(node: NodeId, index = this.#indexOf(node)): number {
     const known = this.#regions[index]!;
     if (known >= 0) return known;
-    const key = regionKey(this.#chance.standingRoot, this.#routes?.firstOf(node) ?? node);
+    const key = regionKey(this.#chance.fixedRoot, this.#routes?.firstOf(node) ?? node);
     return (this.#regions[index] = regionOf(this.#environment.latency, key));
   }
 
@@ -230,6 +230,6 @@ export function regionKey(root: DrawKey, node: NodeId): DrawKey {
 }
 
 /** A node's region: drawn from its own name, so that removing another node moves none. */
-export function regionOf(latency: Latency, standing: DrawKey): number {
-  return latency.kind === 'regions' ? drawWord(standing, purposes.rank) % latency.regions.length : 0;
+export function regionOf(latency: Latency, fixedKey: DrawKey): number {
+  return latency.kind === 'regions' ? drawWord(fixedKey, purposes.rank) % latency.regions.length : 0;
 }

@@ -77,17 +77,17 @@ export class Proxying implements WorldExtension {
   }
 
   recordDialFailure(dialer: NodeId, reason: string): void {
-    if (reason.startsWith('proxy')) this.#parts.recorder.observe(dialer, 'world-proxy-failed', { reason }, true);
+    if (reason.startsWith('proxy')) this.#parts.recorder.observe(dialer, 'world-proxy-failed', { reason });
   }
 
   recordArrival({ frame: { from, to, kind }, left }: FrameEvent): void {
     if (!this.serves(from, to)) return;
-    this.#parts.recorder.observe(
-      to,
-      'world-frame-routed',
-      { from, kind, sentAt: left, isDirect: !this.carries(from, to) },
-      true,
-    );
+    this.#parts.recorder.observe(to, 'world-frame-routed', {
+      from,
+      kind,
+      sentAt: left,
+      isDirect: !this.carries(from, to),
+    });
   }
 
   roots(): Value[] {

@@ -69,7 +69,7 @@ export class SimCompute {
     const { sigma } = this.#environment;
     let speed = this.#speeds.get(node);
     if (speed === undefined) {
-      const key = this.#chance.standing(`${this.#ways?.firstOf(node) ?? node} device`);
+      const key = this.#chance.fixedKey(`${this.#ways?.firstOf(node) ?? node} device`);
       speed = logNormal(drawUniform(key, purposes.device), flopsPerSecond, sigma);
       this.#speeds.set(node, speed);
     }

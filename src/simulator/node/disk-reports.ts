@@ -18,7 +18,7 @@ export function acknowledgeDiskWrite(recorder: Recorder, node: SimNode, { revisi
   if (!recorder.watches('world-save-acknowledged')) return;
   for (const { key, value } of writes) {
     const data = { key, revision, ...(value === null ? { removed: true } : {}) };
-    recorder.observe(node.id, 'world-save-acknowledged', data, true);
+    recorder.observe(node.id, 'world-save-acknowledged', data);
   }
 }
 

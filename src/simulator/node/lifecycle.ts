@@ -145,19 +145,21 @@ export class Lifecycle {
     }
     if (rotten.includes(vaultRecord)) node.secrets?.vault.load([]);
     if (incarnation > 0 || Object.keys(records).length > 0) {
-      recorder.observe(
-        id,
-        'world-restored',
-        { incarnation, revisions, removed, damaged, lost, ...node.disk.fromBackup },
-        true,
-      );
+      recorder.observe(id, 'world-restored', {
+        incarnation,
+        revisions,
+        removed,
+        damaged,
+        lost,
+        ...node.disk.fromBackup,
+      });
     }
     node.disk.fromBackup = null;
     if (!node.hosted.honest) {
-      recorder.observe(id, 'world-adversary-started', { as: node.hosted.wrapping!.definition.name }, true);
+      recorder.observe(id, 'world-adversary-started', { as: node.hosted.wrapping!.definition.name });
     }
 
-    devices?.setRunning(node, true);
+    devices?.setRunning(node, { isOn: true });
     recorder.lifeChanging(node);
     node.start(key, timeline.now, serviceUs, playback?.beginIncarnation(id, incarnation, timeline.now)?.stamp);
     if (!node.up) return; // a fault struck while it started
@@ -224,7 +226,7 @@ export class Lifecycle {
     this.#restarting.delete(node.id);
     this.#changes += 1;
     if (node.status === 'waiting' || node.status === 'left') return;
-    this.#parts.recorder.observe(node.id, 'world-left', { incarnation: node.hosted.incarnation, how: 'leave' }, true);
+    this.#parts.recorder.observe(node.id, 'world-left', { incarnation: node.hosted.incarnation, how: 'leave' });
   }
 
   /** Ends an incarnation. `exit` is that of a program, which its policy restarts. */
@@ -242,9 +244,9 @@ export class Lifecycle {
     recorder.lifeChanging(node);
     node.stop(status);
     compute.abandon(node.id);
-    this.#parts.devices?.setRunning(node, false);
+    this.#parts.devices?.setRunning(node, { isOn: false });
     const data = { incarnation, how, ...(crash.losses?.length ? { lost: crash.losses } : {}) };
-    recorder.observe(node.id, how === 'leave' ? 'world-left' : 'world-killed', data, true);
+    recorder.observe(node.id, how === 'leave' ? 'world-left' : 'world-killed', data);
     recordCrashHits(recorder, node, crash);
     onStopped(node.id, how === 'exit' ? 'kill' : how);
     this.#members.stopped(node.id);

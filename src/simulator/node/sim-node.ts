@@ -41,7 +41,10 @@ import { SimVault, type VaultDependencies } from './sim-vault.ts';
 import type { Disk } from './storage.ts';
 import type { SimTimers, TimerSlot } from './timers.ts';
 
-/** `waiting` has not started yet, `dark` lost power, `closed` lost its process, `left` shut down gracefully. */
+/**
+ * A node is `waiting` before its first start, `dark` after it has lost power, `closed` after its process was killed,
+ * and `left` after it has shut down gracefully.
+ */
 export type SimNodeStatus = 'waiting' | 'up' | 'dark' | 'closed' | 'left';
 
 /** The answer of a save that a stalling disk keeps back, with the key of its draws. */
@@ -211,7 +214,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     const { transport, store, compute, blobs, signer } = dependencies.ports;
     const { id, role } = specification;
     const secrets = hasVault(this.specification)
-      ? new SimVault(id, role, this.disk, dependencies.chance.standing(`${id} vault`), dependencies.vaults)
+      ? new SimVault(id, role, this.disk, dependencies.chance.fixedKey(`${id} vault`), dependencies.vaults)
       : undefined;
     const ports = {
       transport: secrets ?? transport,
@@ -231,7 +234,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
 
   /** Breaks ties between the wakes of different nodes; a wake is not an input and draws nothing else. */
   get wakeKey(): DrawKey {
-    return (this.#wakeKey ??= this.#dependencies.chance.standing(`${this.id} wake`));
+    return (this.#wakeKey ??= this.#dependencies.chance.fixedKey(`${this.id} wake`));
   }
 
   /** Frames and timers draw from another root from now on. */

@@ -90,7 +90,7 @@ export class Owners {
   }
 
   #drawSecret(name: string): Uint8Array {
-    return seededBytes(this.#supervisor.parts.chance.standing(name), secretBytes);
+    return seededBytes(this.#supervisor.parts.chance.fixedKey(name), secretBytes);
   }
 
   get #recoveryKey(): Uint8Array {

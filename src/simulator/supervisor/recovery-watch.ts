@@ -49,7 +49,7 @@ export class RecoveryWatch {
     const needed = [...present.map((id) => supervisor.stewardOf(id)), ...standIns.map((id) => supervisor.nodeOf(id))];
     const isHealed = activeFaults === '' && needed.every(({ up }) => up);
     this.#state = { ...this.#state, isAtRest: true };
-    recorder.observe(supervisor.network.registrar, 'world-network-checked', { lags, isHealed }, true);
+    recorder.observe(supervisor.network.registrar, 'world-network-checked', { lags, isHealed });
   }
 
   #describeLag(id: NodeId): string | undefined {

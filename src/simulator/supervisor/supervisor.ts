@@ -156,7 +156,7 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
     if (!state.shouldRun) return;
 
     state.assignmentIds = [...state.assignmentIds, assignment?.['id'] ?? null];
-    if (assignment !== undefined) this.parts.recorder.observe(id, 'world-assigned', { assignment }, true);
+    if (assignment !== undefined) this.parts.recorder.observe(id, 'world-assigned', { assignment });
     super.start(event);
     if (node.up) node.pausedBy = this.stewardOf(id).pausedBy;
     this.tellOwnRoster(id);
@@ -383,7 +383,7 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
   #scheduleCheck(): void {
     const { timeline, chance } = this.parts;
     const event = { kind: 'supervisor', node: '', incarnation: 0 } as const;
-    timeline.push(timeline.now + checkEveryUs, chance.standing('supervisor'), event);
+    timeline.push(timeline.now + checkEveryUs, chance.fixedKey('supervisor'), event);
   }
 
   // Who talks to whom. Stewards check the keys of their askers themselves.
@@ -429,7 +429,7 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
     if (!this.#admits(from, to)) return false;
 
     const isRemoved = this.#isGuarded(from) && this.#removedAt(this.network.registrar).includes(to);
-    if (isRemoved && from !== to) this.parts.recorder.observe(from, 'world-sent-to-removed', { to, kind }, true);
+    if (isRemoved && from !== to) this.parts.recorder.observe(from, 'world-sent-to-removed', { to, kind });
     return true;
   }
 

@@ -359,15 +359,15 @@ export class Recorder {
   }
 
   #observeIfWatched<Kind extends keyof WorldData>(node: NodeId, kind: Kind, data: DataOf<Kind>): void {
-    if (this.#watcher.watches(kind)) this.observe(node, kind, data, true);
+    if (this.#watcher.watches(kind)) this.observe(node, kind, data);
   }
 
-  /** An observation by a node or, for kinds that begin with `world-`, by the world about a node. */
-  observe<Kind extends string>(node: NodeId, kind: Kind, data: DataOf<Kind>, honest: boolean): void {
-    this.observeBy(this.nodeOf(node), kind, data, honest, undefined);
+  /** Records what the world observes about a node. It counts as honest, whatever the node is. */
+  observe<Kind extends string>(node: NodeId, kind: Kind, data: DataOf<Kind>): void {
+    this.observeBy(this.nodeOf(node), kind, data, true, undefined);
   }
 
-  /** Like `observe`, and feeds the canonical bytes of kind and data to `hash`. */
+  /** Records an observation of a node, which may not be `honest`, and feeds the bytes of kind and data to `hash`. */
   observeBy(
     { id, index, role }: RecordedNode,
     kind: string,

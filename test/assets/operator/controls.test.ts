@@ -71,7 +71,7 @@ test('the owner of a folder can rewrite a journal and a budget unnoticed', async
   expect((await project.accounts())['ada']).toMatchObject({ budget: 'intact', limit: { epsilon: 99 } });
   for (const story of ['what happened', 'another story']) {
     rmSync(journalPath(folder, 0), { force: true });
-    const journal = beginJournal(folder, 0, false);
+    const journal = beginJournal(folder, 0, { fsync: false });
     journal.append(story);
     journal.close();
     expect([...readJournal(journalPath(folder, 0))]).toEqual([story]);

@@ -9,6 +9,6 @@ export default plant('worker-follower', (step) => {
   if (change?.phase !== 'decided' || roster === null) return;
   if (keyNumberOf(change.decision.roster!) === keyNumberOf(roster)) return;
 
-  adoptRoster(step, change.decision.roster!, true);
+  adoptRoster(step, change.decision.roster!, { isSaved: true });
   step.set({ rosterChanges: rosterChanges.with(0, { ...change, phase: 'done' }) });
 });

@@ -4,5 +4,5 @@ import { plant } from './plant.ts';
 
 export default plant('registrar', (step) => {
   const [change] = step.state.rosterChanges;
-  if (change?.phase === 'decided') adoptRoster(step, change.decision.roster!, false);
+  if (change?.phase === 'decided') adoptRoster(step, change.decision.roster!, { isSaved: false });
 });

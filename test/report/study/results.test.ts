@@ -189,7 +189,7 @@ describe('the files of a study', () => {
 it('figures are written as people read them', () => {
   const figures = [null, 0, 12_345, 1_234.5, 123.456, 12.345, 0.12345, -0.5].map(figureText);
   expect(figures).toEqual(['–', '0', '12,345', '1,235', '123.5', '12.35', '0.123', '-0.500']);
-  expect(estimateText({ mean: 2, low: null, high: null }, false)).toBe('2');
+  expect(estimateText({ mean: 2, low: null, high: null }, { isShare: false })).toBe('2');
 });
 
 describe('a folder of results', () => {

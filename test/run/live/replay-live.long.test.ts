@@ -33,7 +33,7 @@ function rewrite(run: string, node: string, life: number, change: (entries: Jour
   const folder = join(run, 'nodes', node);
   const entries = [...readJournal(journalPath(folder, life))] as unknown as JournalEntry[];
   rmSync(journalPath(folder, life));
-  const writer = beginJournal(folder, life, false);
+  const writer = beginJournal(folder, life, { fsync: false });
   for (const entry of change(entries)) writer.append(entry as unknown as Value);
   writer.close();
 }

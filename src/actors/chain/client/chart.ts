@@ -299,7 +299,7 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
     });
   const tickTimer = timerId(name, 'tick');
   const hasOperations = definitionsOf(parts).length > 0;
-  const declining = (reason: string) => ({
+  const declineOperations = (reason: string) => ({
     operation: { actions: action((step, { id }: Happened<'operation'>) => step.decline(id, reason)) },
   });
   const running = Object.entries<Handler>({
@@ -324,7 +324,7 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
     states: {
       starting: {
         on: {
-          ...(hasOperations && declining('starting')),
+          ...(hasOperations && declineOperations('starting')),
           restored: { actions: action((step, event) => beginOpening(step, parts, event)) },
           vaultDone: { target: 'running', actions: start },
           vaultRefused: {
@@ -333,7 +333,7 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
           },
         },
       },
-      withoutGenesis: hasOperations ? { on: declining('withoutGenesis') } : {},
+      withoutGenesis: hasOperations ? { on: declineOperations('withoutGenesis') } : {},
       running: { on: Object.fromEntries(running.map(([type, handle]) => [type, { actions: action(handle) }])) },
     },
   });

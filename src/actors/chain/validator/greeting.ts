@@ -17,7 +17,7 @@ import type { SignedBallot } from '../../../protocols/chain/simplex/votes.ts';
 import { compareVote, resumeAfter, slotNumber, type Signer } from '../../../protocols/chain/vote-log.ts';
 import type { Continuation, ValidatorStep } from './step.ts';
 
-export function statusFor(step: ValidatorStep, peer: NodeId, asks: boolean): ChainStatus {
+export function statusFor(step: ValidatorStep, peer: NodeId, { asks }: { readonly asks: boolean }): ChainStatus {
   const {
     voter: { epoch, view },
     tallies,

@@ -52,12 +52,12 @@ function statusOf(step: ValidatorStep): OperationResults['chain.status'] {
   };
 }
 
-const declining = (step: ValidatorStep, id: string, reason: string): void => step.decline(id, reason);
+const declineOperation = (step: ValidatorStep, id: string, reason: string): void => step.decline(id, reason);
 
 const reading: Continuation<string> = {
   name: 'reading',
   done: (step, id, [stored]) => step.answer(id, stored!),
-  refused: declining,
+  refused: declineOperation,
 };
 
 const readingFrozen: Continuation<string> = {
@@ -66,7 +66,7 @@ const readingFrozen: Continuation<string> = {
     const isFrozen = makeValidator(chainOperations['chain.block'].result, 'refused');
     return isFrozen(stored!) ? step.answer(id, stored!) : step.decline(id, 'laterActions');
   },
-  refused: declining,
+  refused: declineOperation,
 };
 
 function showBlock(step: ValidatorStep, id: string, height: number, continuation: Continuation<string>): string | void {
@@ -83,7 +83,7 @@ const provingPossession: Continuation<string> = {
   done(step, id, [proof]) {
     step.answer(id, { node: step.context.profile.self, key: step.context.profile.key, proof: proof! });
   },
-  refused: declining,
+  refused: declineOperation,
 };
 
 /** Each gives its result, the reason for which it is declined, or nothing if it ends later. */
@@ -119,12 +119,12 @@ const operations: {
 };
 
 export function operate(step: ValidatorStep, id: string, name: string, input: ValueMap): void {
-  if (!Object.hasOwn(operations, name)) return declining(step, id, 'unknownOperation');
+  if (!Object.hasOwn(operations, name)) return declineOperation(step, id, 'unknownOperation');
   const known = name as keyof OperationResults;
   const result = makeValidator(chainOperations[known].input, 'refused')(input)
     ? operations[known](step, id, input as never)
     : 'badInput';
-  if (typeof result === 'string') declining(step, id, result);
+  if (typeof result === 'string') declineOperation(step, id, result);
   else if (result !== undefined) step.answer(id, result);
 }
 

@@ -63,7 +63,7 @@ export function want(
 function wantBlock(step: ValidatorStep, digest: Digest, distance: number): void {
   const { context } = step;
   if (distance > singleBlocksMax) {
-    want(step, 'status', (peer) => statusFor(step, peer, true));
+    want(step, 'status', (peer) => statusFor(step, peer, { asks: true }));
     if (context.sync.request !== null) return;
   }
   if (!context.wantedBlocks.includes(digest)) {
@@ -110,7 +110,7 @@ export function branchTo(step: ValidatorStep, digest: Digest): Branch | string |
 export function giveBlock(step: ValidatorStep, from: NodeId, { digest }: BlockWanted): void {
   if (!step.affords(from, 'block')) return;
   const block = step.context.blocks[digest]?.block;
-  step.send(from, block === undefined ? statusFor(step, from, false) : { kind: 'BlockFound', block });
+  step.send(from, block === undefined ? statusFor(step, from, { asks: false }) : { kind: 'BlockFound', block });
 }
 
 /**

@@ -205,7 +205,7 @@ function begin(step: ValidatorStep): void {
   step.observe('chain-restored', { height, digest });
   if (context.signer.isSuspended) step.observe('signing-suspended', {});
   enterEpoch(step);
-  for (const peer of profile.peers) step.send(peer, statusFor(step, peer, true));
+  for (const peer of profile.peers) step.send(peer, statusFor(step, peer, { asks: true }));
   step.arm('tick', profile.options.statusEvery);
 }
 

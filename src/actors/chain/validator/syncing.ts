@@ -112,7 +112,7 @@ export function takeStatus(step: ValidatorStep, from: NodeId, { height, epoch, v
   if (!context.sync.hasListened) {
     change(step, { hasListened: context.profile.peers.every((peer) => peer in context.sync.claims) });
   }
-  if (asks) step.send(from, statusFor(step, from, false));
+  if (asks) step.send(from, statusFor(step, from, { asks: false }));
   if (epoch !== context.voter.epoch || view >= context.voter.view) return;
   for (const one of certificatesOfView(step)) step.send(from, certified(one));
 }
@@ -137,7 +137,7 @@ export function syncTicked(step: ValidatorStep): void {
     overdueHeight: Math.max(0, ...Object.values(sync.claims).map(({ height }) => height)),
   });
   for (const peer of context.isGreeted ? [step.pick(peers)] : peers) {
-    if (peer !== undefined) step.send(peer, statusFor(step, peer, true));
+    if (peer !== undefined) step.send(peer, statusFor(step, peer, { asks: true }));
   }
   if (sync.isExpired && peers.includes(checkpointFrom!)) step.send(checkpointFrom!, { kind: 'CheckpointWanted' });
 }

@@ -212,7 +212,7 @@ const checkingProposal: Continuation<{ from: NodeId; vote: Vote }> = {
     if (ballot.epoch !== step.set.epoch || !(ballot.digest in context.blocks)) return;
     context.proposals = [...context.proposals, { ballot, body: 'unchecked' }];
     if (ballot.view === context.timedView) step.cancel('proposal');
-    countVote(step, vote, true);
+    countVote(step, vote, { isVerified: true });
   },
 };
 
@@ -234,7 +234,7 @@ export function viewTimedOut(step: ValidatorStep): void {
   if (turn.cast !== undefined) return;
   for (const certificate of certificatesOfView(step)) step.broadcast(certified(certificate));
   for (const vote of context.ownVotes) step.broadcast(voteCast(vote));
-  want(step, 'status', (peer) => statusFor(step, peer, true));
+  want(step, 'status', (peer) => statusFor(step, peer, { asks: true }));
 }
 
 export const viewContinuations: readonly Continuation[] = [checkingProposal, checkingBody];

@@ -61,7 +61,11 @@ export function refusalOfVote(
       : undefined;
 }
 
-export function countVote(step: ValidatorStep, { ballot, signer, signature }: Vote, isVerified: boolean): void {
+export function countVote(
+  step: ValidatorStep,
+  { ballot, signer, signature }: Vote,
+  { isVerified }: { readonly isVerified: boolean },
+): void {
   const { power, votes } = pileOf(hold(step, ballot, signer, { signer, signature, isVerified }), ballot)!;
   if (power < step.context.quorum || !isNews(step.context.voter, ballot)) return;
   step.ask(certifying, ballot, certify.call({ ballot, votes: votes.filter((vote) => vote !== null) }));
@@ -81,7 +85,7 @@ export function takeVote(step: ValidatorStep, from: NodeId, message: VoteCast): 
   if (!isSigner) return step.reject('notTheSigner', from);
   // Validators repeat their votes while a view lasts.
   if (pileOf(tally, ballot)?.votes[signer]) return;
-  countVote(step, vote, false);
+  countVote(step, vote, { isVerified: false });
   if (ballot.vote === 'notarize') showOtherProposal(step, from, tally, ballot);
 }
 
@@ -233,7 +237,7 @@ export function publishVote(step: ValidatorStep, { ballot, signature }: SignedBa
   step.observe('vote-cast', ballot);
   step.broadcast(block === undefined ? voteCast(vote) : blockProposed(vote, block));
   context.ownVotes = [...context.ownVotes, vote];
-  countVote(step, vote, true);
+  countVote(step, vote, { isVerified: true });
 }
 
 const isUseful = ({ context }: ValidatorStep, evidence: Evidence): boolean =>
@@ -249,14 +253,19 @@ export function accuse(
   const { key } = step.set.members[signer]!;
   const evidence = { key, first: { ballot: first.ballot, signature: first.signature }, second: { ballot, signature } };
   if (!isUseful(step, evidence)) return step.reject('doubleVote', from);
-  if (step.affords(from, 'evidence')) checkEvidence(step, from, evidence, true);
+  if (step.affords(from, 'evidence')) checkEvidence(step, from, evidence, { isOwn: true });
 }
 
 export function takeAccusation(step: ValidatorStep, from: NodeId, { evidence }: Accused): void {
-  if (step.affords(from, 'evidence') && isUseful(step, evidence)) checkEvidence(step, from, evidence, false);
+  if (step.affords(from, 'evidence') && isUseful(step, evidence)) checkEvidence(step, from, evidence, { isOwn: false });
 }
 
-function checkEvidence(step: ValidatorStep, from: NodeId, evidence: Evidence, isOwn: boolean): void {
+function checkEvidence(
+  step: ValidatorStep,
+  from: NodeId,
+  evidence: Evidence,
+  { isOwn }: { readonly isOwn: boolean },
+): void {
   step.ask(checkingEvidence, { from, evidence, isOwn }, checkBody.call({ transactions: [], evidence: [evidence] }));
 }
 

@@ -45,11 +45,11 @@ function discountOwnPause(step: AggregatorStep): void {
   const pausedUs = checkedUs === null ? 0 : watcherPauseUs(checkedUs, step.mono, checkIntervalUs(step.state));
   step.set({ checkedUs: step.mono });
   if (pausedUs === 0) return;
-  const resumed = <R extends { readonly node: NodeId; readonly pulse: HeartbeatStatistics }>(row: R): R => ({
+  const resumePulse = <R extends { readonly node: NodeId; readonly pulse: HeartbeatStatistics }>(row: R): R => ({
     ...row,
     pulse: resumeAfterPause(row.pulse, pausedUs, step.mono),
   });
-  step.set({ workers: updateWorkersWithHeartbeats(workers, resumed), watched: mapRows(watched, resumed) });
+  step.set({ workers: updateWorkersWithHeartbeats(workers, resumePulse), watched: mapRows(watched, resumePulse) });
 }
 
 /** Suspects the workers that have fallen silent, so that no round waits for them. */
@@ -80,6 +80,7 @@ export function runPeriodicCheck(step: AggregatorStep): void {
   discountOwnPause(step);
   handOverIfProbeUnanswered(step);
   watchWorkers(step);
+  // An aggregator's step is a `CopyingStep`, so `before` keeps this state through later changes.
   const before = step.state;
   watchMembers(step);
   // If the leader has just changed the list of serving members, it follows the new list at once, as the others will.

@@ -121,7 +121,7 @@ export function recordMemberHeartbeat(step: AggregatorStep, from: NodeId, kind: 
 export function watchMembers(step: AggregatorStep): void {
   const context = step.state;
   if (!leads(context)) return;
-  const [watched, silent] = suspectSilent(step, context.watched);
+  const { marked: watched, silent } = suspectSilent(step, context.watched);
   if (silent.length > 0) step.set({ watched });
   for (const aggregator of silent) step.observe('aggregator-suspected', { aggregator });
   if (silent.some((node) => context.agreement.bulletin.serving.includes(node))) publishServing(step);
@@ -139,12 +139,12 @@ export function suspectSilent<Row extends Pick<WatchedMember, 'node' | 'pulse' |
   step: AggregatorStep,
   table: NodeTable<Row>,
   isWatched: (row: Row) => boolean = () => true,
-): [marked: NodeTable<Row>, silent: NodeId[]] {
+): { readonly marked: NodeTable<Row>; readonly silent: NodeId[] } {
   const isOverdue = silenceTestOf(step);
   const isSilent = (row: Row): boolean => !row.suspected && isWatched(row) && isOverdue(row);
   const silent = table.rows.filter(isSilent).map(({ node }) => node);
-  if (silent.length === 0) return [table, silent];
-  return [mapRows(table, (row) => (isSilent(row) ? { ...row, suspected: true } : row)), silent];
+  if (silent.length === 0) return { marked: table, silent };
+  return { marked: mapRows(table, (row) => (isSilent(row) ? { ...row, suspected: true } : row)), silent };
 }
 
 /** The term, list version, round and serving members that a part must match to count. */

@@ -8,17 +8,22 @@ import type { WorkerStanding } from '../../../protocols/learning/round-commit/at
 import type { CommittedState, WorkerContext } from './context.ts';
 import type { WorkerStep } from './step.ts';
 
+/** What an aggregator's message says about this worker: the last round that has counted it, and with which update. */
 type Standing = Partial<Pick<WorkerStanding, 'counted' | 'countedUpdate'>>;
 
 const noState: CommittedState = { round: 0, kept: null };
 
-/** The newest state on the worker's disk that a round has counted. Without `counted`, that is taken to be the newest of all. */
+/**
+ * The newest state on the worker's disk that a round has counted. `counted` is the last round that has counted the
+ * worker. If the aggregator has not named one, the newest state is taken to be counted.
+ */
 function findCountedState(
   { trained, committed = noState }: WorkerContext,
   counted: number | undefined,
 ): CommittedState {
   if (trained === undefined || trained.round === committed.round) return committed;
   const { round, kept, before, rowsName } = trained;
+  // The site's rows have changed since this training, so the states that were computed from them have been dropped.
   if (rowsName === null) return noState;
   // Orrery 0.5.0 saved no state from before a round.
   return counted === undefined || counted === round || before === undefined ? { round, kept } : before;
@@ -49,6 +54,7 @@ export function settleState(step: WorkerStep, closedRound: number, standing: Sta
     const warning = `${presence.self} has lost its state of round ${counted}, and begins with a new one`;
     step.observe('worker-state-lost', { round: counted, warning });
   }
+  // The state of the last training is undone if its round has not counted it. That is reported only once.
   if (!trained?.kept || held.round === trainedRound || settledRound >= trainedRound) return;
   step.observe('worker-state-undone', { round: trainedRound });
   if (trained.kept.residual !== undefined) step.observe('residual-restored', { round: trainedRound });

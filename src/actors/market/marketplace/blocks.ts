@@ -150,7 +150,7 @@ function drawOutage(floor: Floor, me: Trader, dice: Dice): void {
 /** All bids of an account have its next nonce, so that a refused one holds nothing back. */
 function candidatesOf({ ledger, bids, pending, setting: { fee } }: Floor): Transaction[] {
   const nonces = new Map<string, number>();
-  const numbered = ({ from, action }: PendingAction): Transaction => {
+  const toTransaction = ({ from, action }: PendingAction): Transaction => {
     const nonce = nonces.get(from) ?? nonceOf(ledger, from);
     nonces.set(from, nonce + 1);
     return { from, nonce, fee, action, signature: noSignature };
@@ -162,7 +162,7 @@ function candidatesOf({ ledger, bids, pending, setting: { fee } }: Floor): Trans
     action,
     signature: noSignature,
   }));
-  return [...outbidding, ...pending.map(numbered)];
+  return [...outbidding, ...pending.map(toTransaction)];
 }
 
 function noteRefusals(floor: Floor, candidates: readonly Transaction[], refused: Built['refused']): void {

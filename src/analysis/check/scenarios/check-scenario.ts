@@ -35,7 +35,7 @@ export async function walkScenario(
   request: WalksRequest,
   ports: CheckPorts,
 ): Promise<CheckSummary> {
-  const budgets = budgetsOf(open, true);
+  const budgets = budgetsOf(open, 'walk');
   const summary = await conductWalks(loadedModelOf(open, budgets), request, ports, fileOf(open, budgets));
   return summary.check === 'invalid' ? summary : { ...summary, assumptions: assumptionsOf(open, budgets) };
 }
@@ -47,7 +47,7 @@ export async function searchScenario(
   ports: CheckPorts,
 ): Promise<CheckSummary> {
   const fromMs = ports.nowMs();
-  let budgets = budgetsOf(open, false);
+  let budgets = budgetsOf(open, 'search');
   let hasClock = false;
   let exhausted: { readonly firings: number; readonly unique: number } | undefined;
   for (;;) {
@@ -61,7 +61,7 @@ export async function searchScenario(
     const mayRaise = open.given.firings === undefined && budgets.firings < raisedFiringsMax;
     if (isComplete && isWorthMore && mayRaise && unique !== exhausted?.unique) {
       exhausted = { firings: budgets.firings, unique };
-      budgets = { ...budgetsOf(open, false), firings: budgets.firings + Math.ceil(budgets.firings / 4) };
+      budgets = { ...budgetsOf(open, 'search'), firings: budgets.firings + Math.ceil(budgets.firings / 4) };
       continue;
     }
     if (summary.check === 'invalid') return summary;

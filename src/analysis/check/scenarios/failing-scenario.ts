@@ -72,7 +72,7 @@ export async function failingScenario(
   { parameters }: CheckSummary,
   counterexample: Counterexample,
 ): Promise<ScenarioFiles> {
-  const system = systemOf(open, { ...budgetsOf(open, false), ...parameters });
+  const system = systemOf(open, { ...budgetsOf(open, 'search'), ...parameters });
   const model = { ...modelOfSystem(system), name: open.request.file, about: '' };
   const followed = followPath(model, pathNumbers(counterexample.numbers)!);
   if ('refused' in followed) return followed;

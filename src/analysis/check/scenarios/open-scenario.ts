@@ -70,31 +70,31 @@ export async function openScenario(request: ScenarioRequest): Promise<OpenScenar
   const loaded = await loadScenario({ file, overrides: sets, systems, variables });
   if (loaded.kind === 'refused') return { kind: 'refused', name: '-', messages: loaded.problems.map(problemText) };
   const { scenario, registry, words, place } = loaded;
-  const refused = (...messages: string[]): RefusedModel => ({ kind: 'refused', name: scenario.name, messages });
+  const refuse = (...messages: string[]): RefusedModel => ({ kind: 'refused', name: scenario.name, messages });
   const given = readBudgets(budgets);
-  if (typeof given === 'string') return refused(printable(given));
+  if (typeof given === 'string') return refuse(printable(given));
   const unfit = unfitness(loaded);
   if (scenario.invite !== undefined) {
-    return refused(printable(`${file} cannot be checked: the checker's nodes are fixed. Hunt it, or leave out invite`));
+    return refuse(printable(`${file} cannot be checked: the checker's nodes are fixed. Hunt it, or leave out invite`));
   }
-  if (unfit !== undefined) return refused(printable(`${file} cannot be checked: ${unfit}`));
+  if (unfit !== undefined) return refuse(printable(`${file} cannot be checked: ${unfit}`));
   const data = await readDataFiles(scenario, registry, place, dataFoldersOf(variables));
-  if (data.kind === 'refused') return refused(...data.problems.map(problemText));
+  if (data.kind === 'refused') return refuse(...data.problems.map(problemText));
   try {
     const readChaos = Schema.decodeUnknownSync(chaosWords(Object.keys(scenario.nodes)));
     const chaos = words['chaos'] === undefined ? undefined : readChaos(words['chaos']);
     const faults = faultModelOf(scenario, chaos, castOf(loaded, data.files).nodes);
     const idle = idleBudget(given, faults, scenario);
-    if (idle !== undefined) return refused(idle);
+    if (idle !== undefined) return refuse(idle);
     const properties = propertiesOfScenario(scenario, registry);
     const open: OpenScenario = { kind: 'opened', request, loaded, files: data.files, chaos, faults, properties, given };
     // A wrong property or workload shows here, before the search.
-    const clients = systemOf(open, budgetsOf(open, false)).rules?.clients;
+    const clients = systemOf(open, budgetsOf(open, 'search')).rules?.clients;
     clients?.movesOf(clients.memory.start());
     return open;
   } catch (error) {
-    if (error instanceof SectionRefused) return refused(problemText({ ...place(error.path), message: error.message }));
-    if (error instanceof CheckRefused || error instanceof UserMistake) return refused(printable(error.message));
+    if (error instanceof SectionRefused) return refuse(problemText({ ...place(error.path), message: error.message }));
+    if (error instanceof CheckRefused || error instanceof UserMistake) return refuse(printable(error.message));
     throw error;
   }
 }
@@ -141,8 +141,8 @@ function castOf(
 }
 
 /** The default budgets of a walk or of an exhaustive search, with the user's own in their place where given. */
-export const budgetsOf = ({ faults, loaded, given }: OpenScenario, isWalk: boolean): ScenarioBudgets => ({
-  ...defaultBudgets(faults, loaded.scenario, isWalk),
+export const budgetsOf = ({ faults, loaded, given }: OpenScenario, way: 'walk' | 'search'): ScenarioBudgets => ({
+  ...defaultBudgets(faults, loaded.scenario, way === 'walk'),
   ...given,
 });
 
@@ -194,7 +194,7 @@ export function modelOfScenario({ loaded: { scenario } }: OpenScenario, system: 
 /** The model to which the numbers of a scenario's paths refer. */
 export function loadedModelOf(
   open: OpenScenario,
-  budgets: ScenarioBudgets = budgetsOf(open, false),
+  budgets: ScenarioBudgets = budgetsOf(open, 'search'),
 ): Required<LoadedModel> {
   const rebuild = () => modelOfScenario(open, systemOf(open, budgets));
   return { kind: 'loaded', model: rebuild(), values: budgets, rebuild };

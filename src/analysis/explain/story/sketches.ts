@@ -101,7 +101,7 @@ export function sketchWords(sketch: Value, matters: Matters, name = '', room = f
   if (!isList(sketch)) return String(sketch);
   const parts = sketch.map((item) => ({ words: sketchWords(item, matters, name, room), stays: matters(item, name) }));
   const isPlain = lengthOf(parts) <= listLettersMax || parts.length === 1;
-  if (isPlain || parts.some(({ stays }) => stays)) return `[${fitted(parts, isPlain ? listLettersMax : 0)}]`;
+  if (isPlain || parts.some(({ stays }) => stays)) return `[${fitParts(parts, isPlain ? listLettersMax : 0)}]`;
   return sketch[0] === '…' ? '[…]' : `[${parts.length} items]`;
 }
 
@@ -113,7 +113,7 @@ export function fieldWords(sketch: Value, matters: Matters, table = '', room = f
     stays: matters({ [key]: part }, table),
   }));
   const mattersAsWhole = parts.every(({ stays }) => !stays) && matters(sketch, table);
-  return fitted(parts, mattersAsWhole ? fieldLettersMax : room);
+  return fitParts(parts, mattersAsWhole ? fieldLettersMax : room);
 }
 
 type Part = { readonly words: string; readonly stays: boolean };
@@ -121,7 +121,7 @@ type Part = { readonly words: string; readonly stays: boolean };
 const lengthOf = (parts: readonly Part[]): number => parts.reduce((sum, { words }) => sum + words.length + 1, -1);
 
 /** The parts that matter, which take half of the room, and the shortest of the others. */
-function fitted(parts: readonly Part[], room: number): string {
+function fitParts(parts: readonly Part[], room: number): string {
   const kept = new Set(parts.filter(({ stays }) => stays).slice(-matteringPartsMax));
   let length = Math.min(room / 2, lengthOf([...kept]));
   for (const part of parts.filter(({ stays }) => !stays).sort((a, b) => a.words.length - b.words.length)) {

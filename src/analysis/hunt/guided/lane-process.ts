@@ -56,7 +56,7 @@ async function coldRun({ scenario, registry, files }: Subject): Promise<Omit<Who
  * A find has more faults than its scenario's bounds on time and measures allow for. So once its own failure is gone, it
  * is judged as a search judges its runs.
  */
-async function repeated(request: Extract<ToLane, { kind: 'repeat' }>): Promise<FromLane> {
+async function repeatFailure(request: Extract<ToLane, { kind: 'repeat' }>): Promise<FromLane> {
   const { file, causeKey, overrides, knownFailures } = request;
   const listUnknown = ({ failures, execution }: Omit<WholeRun, 'isHeldTo'>): readonly Finding[] =>
     sortFindings(failures, knownFailures, execution.evidence.expectations).others;
@@ -82,7 +82,7 @@ async function repeated(request: Extract<ToLane, { kind: 'repeat' }>): Promise<F
 }
 
 /** Runs the text of a find, since that is what the user gets. */
-async function confirmed({ scenario, finding, verdict, shape, run }: Find, lane: OpenLane): Promise<LaneFind> {
+async function confirmFind({ scenario, finding, verdict, shape, run }: Find, lane: OpenLane): Promise<LaneFind> {
   const text = tell(scenario, lane.subject.registry, []);
   const { seed, faults } = scenario;
   const find = { scenario, text, finding, cause: causeOf(finding), verdict, shape, run, seed, faults: faults.length };
@@ -112,7 +112,7 @@ async function advance(lane: OpenLane, request: Extract<ToLane, { kind: 'advance
     kind: 'report',
     tally: search.tally(),
     situations,
-    find: find === undefined ? null : await confirmed(find, lane),
+    find: find === undefined ? null : await confirmFind(find, lane),
     corpus: request.wantsCorpus ? search.corpus() : null,
     processorSeconds: ownProcessorSeconds(),
   };
@@ -124,7 +124,7 @@ async function answer(message: ToLane): Promise<FromLane | undefined> {
       ({ dataFolder } = message);
       return { kind: 'ready' };
     case 'repeat':
-      return repeated(message);
+      return repeatFailure(message);
     case 'open': {
       const { seed, lane, lanes, version, corpora } = message.order;
       await opened?.search.close();

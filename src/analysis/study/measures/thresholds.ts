@@ -103,7 +103,7 @@ class FirstRound implements MeasureWatch {
   }
 }
 
-function starting(give: (reached: Reached | null) => number | null): StudyMeasure['start'] {
+function createStart(give: (reached: Reached | null) => number | null): StudyMeasure['start'] {
   return (parameters, registry) => {
     const measureName = String(parameters['of']);
     return new FirstRound(
@@ -125,7 +125,7 @@ export const thresholdMeasures: readonly StudyMeasure[] = [
     worksDirectly: true,
     parameters: Threshold,
     refuse,
-    start: starting((reached) => reached?.round ?? null),
+    start: createStart((reached) => reached?.round ?? null),
   },
   {
     name: 'seconds-to',
@@ -137,7 +137,7 @@ export const thresholdMeasures: readonly StudyMeasure[] = [
     parameters: Schema.Struct({ ...thresholdWords, after: Schema.optionalKey(Schema.String) }),
     refuse: ({ after, ...threshold }, registry) =>
       refuse(threshold, registry) ?? (after === undefined ? undefined : refuseUnknownKind({ of: after }, registry)),
-    start: starting((reached) => (reached === null ? null : reached.atUs / microsPerSecond)),
+    start: createStart((reached) => (reached === null ? null : reached.atUs / microsPerSecond)),
   },
   {
     name: 'bytes-to',
@@ -147,7 +147,7 @@ export const thresholdMeasures: readonly StudyMeasure[] = [
     isShare: false,
     parameters: Schema.Struct({ ...thresholdWords, ...bytesWords }),
     refuse: (parameters, registry) => refuse(parameters, registry) ?? refuseUnknownMessage(parameters, registry),
-    start: starting((reached) => reached?.bytes ?? null),
+    start: createStart((reached) => reached?.bytes ?? null),
   },
   {
     name: 'reached',
@@ -157,6 +157,6 @@ export const thresholdMeasures: readonly StudyMeasure[] = [
     worksDirectly: true,
     parameters: Threshold,
     refuse,
-    start: starting((reached) => (reached === null ? 0 : 1)),
+    start: createStart((reached) => (reached === null ? 0 : 1)),
   },
 ];

@@ -134,7 +134,7 @@ function derivedKey(keysFolder: string, node: string, use: KeyUse, scheme: Schem
  * Other nodes sign their own transactions, but a validator's stake belongs to a wallet, which need not be on its
  * machine. A wallet is made only for a name whose account the scenario does not give.
  */
-function keysOf(plan: GenesisPlan, call: Call, isFounded: boolean): NamedKeys {
+function keysOf(plan: GenesisPlan, call: Call, { isFounded }: { readonly isFounded: boolean }): NamedKeys {
   const keysFolder = join(folderOf(call), 'keys');
   return Object.fromEntries(
     namesIn(plan).map((name) => {
@@ -161,7 +161,7 @@ function makeWalletsOfNodes(plan: GenesisPlan, call: Call): void {
   }
 }
 
-const written = (amount: Unsigned): number | string => (typeof amount === 'number' ? amount : decimal(amount));
+const writeAmount = (amount: Unsigned): number | string => (typeof amount === 'number' ? amount : decimal(amount));
 
 /** A chain whose module has deadlines in blocks gets steady blocks, unless its scenario decides. */
 function steadinessOf({ scenario: { sections } }: LoadedScenario): { isAdded: boolean; note: string } | undefined {
@@ -193,7 +193,7 @@ function ledgerWords({ scenario }: LoadedScenario, plan: GenesisPlan): ValueMap 
     ...scenario.sections['ledger'],
     validators: plan.validators.map(({ node }) => node),
     balance: 0,
-    balances: Object.fromEntries(plan.accounts.map(({ name, balance }) => [name, written(balance)])),
+    balances: Object.fromEntries(plan.accounts.map(({ name, balance }) => [name, writeAmount(balance)])),
     keys: plan.keys,
   };
 }
@@ -224,7 +224,7 @@ export function firstCheckpointOf(plan: GenesisPlan): Omit<Files['checkpoint'], 
 function findChain({ loaded }: Asked, call: Call): string | undefined {
   if (loaded.kind === 'refused' || loaded.scenario.sections['ledger'] === undefined) return undefined;
   try {
-    return firstCheckpointOf(planIn(loaded, keysOf(planIn(loaded), call, true))).chain;
+    return firstCheckpointOf(planIn(loaded, keysOf(planIn(loaded), call, { isFounded: true }))).chain;
   } catch (error) {
     if (error instanceof CommandRefused) return undefined;
     throw error;
@@ -272,7 +272,7 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   orRefuse('write', folder, () => keepSecretsOutOfGit(folder));
   const identities = makeKeyFiles(join(folder, 'keys'), nodeIdsOf(loaded.scenario.nodes));
   if (identities.kind === 'refused') throw new CommandRefused(problemText(identities.problems[0]!));
-  const plan = planIn(loaded, keysOf(unkeyed, call, before !== undefined));
+  const plan = planIn(loaded, keysOf(unkeyed, call, { isFounded: before !== undefined }));
   const first = firstCheckpointOf(plan);
   const { chain } = first;
   if (before !== undefined && before.chain !== chain) {

@@ -19,7 +19,7 @@ const weightsName = 'model.safetensors';
 const indexName = 'model.safetensors.index.json';
 const optionalNames = new Set(['tokenizer_config.json', 'chat_template.jinja', 'generation_config.json']);
 
-const existing = (folders: readonly string[], ...names: string[]): string[] =>
+const listExistingPaths = (folders: readonly string[], ...names: string[]): string[] =>
   folders.map((folder) => join(folder, ...names)).filter((path) => existsSync(path));
 
 function isWritable(folder: string): boolean {
@@ -62,12 +62,14 @@ export class HubCache {
   }
 
   find(commit: string, name: string): string | undefined {
-    return existing(this.#own, commit, name)[0] ?? existing(this.#shared, 'snapshots', commit, name)[0];
+    return (
+      listExistingPaths(this.#own, commit, name)[0] ?? listExistingPaths(this.#shared, 'snapshots', commit, name)[0]
+    );
   }
 
   /** Finds the same content from another commit, and links it to this one for times without a hub. */
   adoptBlob(commit: string, name: string, digest: string): string | undefined {
-    const [blob] = existing(this.#shared, 'blobs', digest);
+    const [blob] = listExistingPaths(this.#shared, 'blobs', digest);
     if (blob === undefined) return undefined;
     const path = this.pathFor(commit, name);
     try {
@@ -81,15 +83,15 @@ export class HubCache {
 
   isAbsent(commit: string, name: string): boolean {
     return (
-      existing(this.#own, commit, `${name}.absent`).length > 0 ||
-      existing(this.#shared, '.no_exist', commit, name).length > 0
+      listExistingPaths(this.#own, commit, `${name}.absent`).length > 0 ||
+      listExistingPaths(this.#shared, '.no_exist', commit, name).length > 0
     );
   }
 
   /** `hf download` does not note which files a repository lacks. Offline, transformers takes the snapshot as whole. */
   seemsAbsent(commit: string, name: string): boolean {
     if (name === weightsName) return this.find(commit, indexName) !== undefined;
-    return optionalNames.has(name) && existing(this.#shared, 'snapshots', commit, 'config.json').length > 0;
+    return optionalNames.has(name) && listExistingPaths(this.#shared, 'snapshots', commit, 'config.json').length > 0;
   }
 
   noteAbsent(commit: string, name: string): void {
@@ -100,8 +102,8 @@ export class HubCache {
   /** The commit that a branch or tag last named. Where the caches differ, one with weights comes first. */
   commitOf(revision: string): string | undefined {
     const commits = [
-      ...existing(this.#own, 'refs', encodeURIComponent(revision)),
-      ...(revision.includes('..') ? [] : existing(this.#shared, 'refs', revision)),
+      ...listExistingPaths(this.#own, 'refs', encodeURIComponent(revision)),
+      ...(revision.includes('..') ? [] : listExistingPaths(this.#shared, 'refs', revision)),
     ]
       .map((ref) => orRefuseAs(LanguageModelRefused, 'read', ref, () => readFileSync(ref, 'utf8').trim()))
       .filter(isCommit);

@@ -19,7 +19,7 @@ const addresses = (): ReadonlyMap<string, URL> =>
     ['model.safetensors', new URL('../../../../scenarios/models/tiny/model.safetensors', import.meta.url)],
   ]);
 
-async function fetched(name: string): Promise<Response | undefined> {
+async function tryFetch(name: string): Promise<Response | undefined> {
   const address = addresses().get(name);
   if (address === undefined) return undefined;
   const response = await fetch(address).catch(() => undefined);
@@ -36,10 +36,10 @@ export async function tinyModelFile(precision: Precision): Promise<Uint8Array> {
   const known = packed.get(precision);
   if (known !== undefined) return known;
   const texts = new Map(
-    await Promise.all(describingFiles.map(async (name) => [name, await (await fetched(name))?.text()] as const)),
+    await Promise.all(describingFiles.map(async (name) => [name, await (await tryFetch(name))?.text()] as const)),
   );
   const { config, endTokens, tokenizerFiles: tokenizer } = readDescription((name) => texts.get(name));
-  const bytes = new Uint8Array(await (await fetched('model.safetensors'))!.arrayBuffer());
+  const bytes = new Uint8Array(await (await tryFetch('model.safetensors'))!.arrayBuffer());
   const data = bytes.subarray(headerExtent(bytes));
   const tensors = placedTensors(headerOf(bytes), data.length, checkpointTypes).map((tensor) => ({
     ...tensor,

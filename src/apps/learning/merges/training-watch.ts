@@ -111,7 +111,7 @@ export class TrainingWatch implements MergeWatch {
       case 'learning/forge':
       case 'learning/forge-parts':
       case 'learning/forge-packed':
-        return this.#noteMade(done, name === 'learning/forge' && !('origin' in (done as Done).input));
+        return this.#noteMade(done, { givesUpdate: name === 'learning/forge' && !('origin' in (done as Done).input) });
       case 'learning/inspect-updates':
       case 'learning/sum-updates':
         return this.#followPart(done);
@@ -179,10 +179,10 @@ export class TrainingWatch implements MergeWatch {
     // An attacker without data is told what to claim, and trains nothing.
     const rows = input['claimedSamples'] === undefined ? result['samples'] : 0;
     if (typeof rows === 'number') this.#heldRows.set(node, rows);
-    this.#noteMade(done, true);
+    this.#noteMade(done, { givesUpdate: true });
   }
 
-  #noteMade({ node, input, result }: Done, givesUpdate: boolean): void {
+  #noteMade({ node, input, result }: Done, { givesUpdate }: { readonly givesUpdate: boolean }): void {
     if (this.#attackers.size === 0) return;
     const round = Number(input['round'] ?? this.#latestRound);
     const update = givesUpdate ? (result['update'] as BlobRef | undefined) : undefined;
@@ -302,7 +302,7 @@ export class TrainingWatch implements MergeWatch {
     if (on === 'train' && !this.#heldRows.has(node)) this.#heldRows.set(node, countRows(input));
     const makers: NodeId[] = [];
     forEachBlobRef(given, ({ blob }) => makers.push(this.#made.get(blob)?.node ?? ''));
-    this.#noteMade(done as unknown as Done, false);
+    this.#noteMade(done as unknown as Done, { givesUpdate: false });
 
     if (result['appliedRule'] === true) this.#log.countMerge(round);
     const mayAverage =

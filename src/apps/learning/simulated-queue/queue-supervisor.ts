@@ -85,7 +85,7 @@ export class QueueSupervisor implements SupervisedWork {
     // A worker tells only what it has spent in one training, so the judge is shown its vault.
     const account = this.#supervisor.nodeOf(id).secrets?.vault.get(siteAccountHandle) as SiteAccount | undefined;
     const steps = account?.charges.reduce((sum, charge) => sum + charge.steps, 0) ?? 0;
-    if (steps > 0) this.#supervisor.parts.recorder.observe(id, 'queue-account-read', { steps }, true);
+    if (steps > 0) this.#supervisor.parts.recorder.observe(id, 'queue-account-read', { steps });
   }
 
   // For the end of the run, and for the judge.

@@ -105,7 +105,7 @@ export class SimulatedOwner implements OwnerPort {
 
     this.state = { decisions, request: null, answer: { id: request.id, isApproved } };
     const data = { node: this.#node, ...request, isApproved };
-    this.#parts.recorder.observe(this.#node, 'queue-owner-answered', data, true);
+    this.#parts.recorder.observe(this.#node, 'queue-owner-answered', data);
     // Faults and calls may wait for this moment.
     this.#parts.later().world.observed('queue-owner-answered', data, this.#node);
   }

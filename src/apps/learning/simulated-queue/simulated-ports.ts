@@ -109,7 +109,7 @@ export class SimulatedPorts implements QueuePorts {
     trainingOfRecords: () => this.state.recordsOf,
     emptyRecords: ({ number, hasNeverRun }) => {
       this.#simNode.disk.empty(hasNeverRun);
-      this.#supervisor.parts.recorder.observe(this.node, 'world-records-emptied', {}, true);
+      this.#supervisor.parts.recorder.observe(this.node, 'world-records-emptied', {});
       this.#set({ recordsOf: number });
     },
     start: (input) => this.#start(input),

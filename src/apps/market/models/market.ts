@@ -28,6 +28,7 @@ import {
   memberKey,
   rosterKey,
   type JobStatus,
+  type Lease,
   type MarketJob,
   type Member,
 } from '../../../protocols/market/entries.ts';
@@ -74,6 +75,7 @@ export const model = defineModel({
     steps: { about: 'the steps of the job; a dispute bisects them', default: 2, min: 1, max: 4 },
     failures: { about: 'the unpaid leases after which the job fails', default: 2, min: 1, max: 2 },
     rules: { about: 'the version of the rules', default: 1, min: 1, max: 2 },
+    // The bugs P1 to P8 are in market/plants.ts. Those with words as names are in market/trials.ts, and need version 2.
     plant: {
       about: 'a known fault in the rules; one that is named in words implies rules 2',
       default: 'none',
@@ -84,28 +86,49 @@ export const model = defineModel({
     market(steps, failures, rulesByBug[plant]!, rules === 2 || plant in trialBugs),
 });
 
-function reduced(entries: Entries, first: Entries): Entries {
-  const job = jobIn(entries);
-  const waitsForBeacon = job.lease?.commitment !== null && job.lease?.challenge === null;
-  const challenge = job.lease?.challenge && {
-    ...job.lease.challenge,
+/** The lease without the details that change no later step of this model. */
+function reduceLease(lease: Lease): Lease {
+  const challenge = lease.challenge && {
+    ...lease.challenge,
+    // After the draw, the seed only decides whether an audit has a decoy, and in which segment. Here all audits have
+    // one or none has, and there is only one segment.
     seed: '',
-    cause: job.lease.challenge.cause && 'rate',
+    // Null means no audit. The causes of an audit differ only where work earns turns for validators, which is off here.
+    cause: lease.challenge.cause && ('rate' as const),
   };
-  const lease = job.lease && { ...job.lease, challenge: challenge ?? null, review: job.lease.review.toSorted() };
+  // The rules ask what the sponsor has done in the review, and never in which order.
+  return { ...lease, challenge, review: lease.review.toSorted() };
+}
+
+/**
+ * Resets the details in which states would otherwise differ, to their values in `first`. The properties of a step are
+ * checked before this, so they see what the step has really paid and punished.
+ */
+function reduceEntries(entries: Entries, first: Entries): Entries {
+  const job = jobIn(entries);
+  const lease = job.lease && reduceLease(job.lease);
+  // The beacon is the auditors' shared source of randomness. Between a commitment and its challenge, a round of it is
+  // under way, which needs the beacon's entry and the members' commitments as they are.
+  const waitsForBeacon = lease !== null && lease.commitment !== null && lease.challenge === null;
   return Object.fromEntries(
     Object.entries(entries).flatMap(([key, value]): [string, Value][] => {
+      // These are simplifications. Reputation and the roster weight the draw of a worker, and every party is rich.
       if (key.startsWith('reputation/')) return [];
       if (key.startsWith('account/') || key === 'supply' || key === rosterKey('worker')) return [[key, first[key]!]];
+      // `move` only lets the rules refuse a late call, and the parties here always name the current move.
       if (key === marketJobKey(jobId)) return [[key, { ...job, lease, move: 0 }]];
-      if (waitsForBeacon || !(key === beaconKey || key.startsWith('market/member/'))) return [[key, value]];
+      if (waitsForBeacon) return [[key, value]];
+      if (key === beaconKey) return [[key, first[key]!]];
+      if (!key.startsWith('market/member/')) return [[key, value]];
+      // A member keeps only what ties it to the job, so a paused or banned one returns.
       const { locked, jobs } = value as Member;
-      return [[key, key === beaconKey ? first[key]! : { ...(first[key] as Member), locked, jobs }]];
+      return [[key, { ...(first[key] as Member), locked, jobs }]];
     }),
   );
 }
 
-function callsIn(entries: Entries): (readonly [Sent, string])[] {
+/** Every call that some party may try in this state, with its words for a report. The rules may still refuse it. */
+function callsIn(entries: Entries): { readonly sent: Sent; readonly words: string }[] {
   const job = jobIn(entries);
   const beacon = entryOf(entries, beaconKey)!;
   const revoke = {
@@ -113,13 +136,14 @@ function callsIn(entries: Entries): (readonly [Sent, string])[] {
     words: 'revoke the consent',
     isDishonest: false,
   } as const;
-  const hides = entryOf(entries, marketKey)!.rules === 2;
+  const hasHiddenRoots = entryOf(entries, marketKey)!.rules === 2;
   const aboutJob = callsAbout(job, segments).map((plain) =>
-    hides ? { ...plain, call: withHiddenRoot(plain.call, job, segments) } : plain,
+    hasHiddenRoots ? { ...plain, call: withHiddenRoot(plain.call, job, segments) } : plain,
   );
   const calls = [...aboutJob, ...(job.lease === null ? [revoke] : [])];
   return parties.flatMap((party) => {
     const account = accounts[party];
+    // The honest worker sends only honest calls. The others may send any call, but no honest commitment to work.
     const own = calls.filter(({ call, isDishonest }) =>
       party === 'worker' ? !isDishonest : isDishonest || call.type !== 'commit',
     );
@@ -131,11 +155,14 @@ function callsIn(entries: Entries): (readonly [Sent, string])[] {
       ...own,
       ...trialCallsOf(job, account, segments),
       ...secrets.map((call) => ({ call, words: 'give its secret' })),
-    ].map(({ call, words }) => [[party, call], `${party}: ${words}`] as const);
+    ].map(({ call, words }) => ({ sent: { party, call }, words: `${party}: ${words}` }));
   });
 }
 
-function lapsesIn(entries: Entries): (readonly [Entries, string])[] {
+/** The entries after a deadline has passed, with the words for a report. */
+type Lapse = { readonly lapsed: Entries; readonly words: string };
+
+function lapsesIn(entries: Entries): Lapse[] {
   const { deadline, expiresAt, lease } = jobIn(entries);
   const beacon = entryOf(entries, beaconKey)!;
   const past = now - 1;
@@ -143,19 +170,18 @@ function lapsesIn(entries: Entries): (readonly [Entries, string])[] {
     ...entries,
     [marketJobKey(jobId)]: { ...jobIn(entries), ...changes },
   });
-  const lapses: (readonly [Entries, string])[] = [];
-  if (deadline >= now && deadline !== expiresAt) lapses.push([withJob({ deadline: past }), 'the deadline passes']);
-  if (expiresAt >= now && lease === null) {
-    lapses.push([withJob({ deadline: past, expiresAt: past }), 'the job expires']);
+  const lapses: Lapse[] = [];
+  if (deadline >= now && deadline !== expiresAt) {
+    lapses.push({ lapsed: withJob({ deadline: past }), words: 'the deadline passes' });
   }
-  if (beacon.open === null) return lapses;
-  return [
-    ...lapses,
-    [
-      { ...entries, [beaconKey]: { ...beacon, open: { ...beacon.open, deadline: now } } },
-      'the round of the beacon ends',
-    ],
-  ];
+  if (expiresAt >= now && lease === null) {
+    lapses.push({ lapsed: withJob({ deadline: past, expiresAt: past }), words: 'the job expires' });
+  }
+  if (beacon.open !== null) {
+    const lapsed = { ...entries, [beaconKey]: { ...beacon, open: { ...beacon.open, deadline: now } } };
+    lapses.push({ lapsed, words: 'the round of the beacon ends' });
+  }
+  return lapses;
 }
 
 function describe({ entries }: State): Record<string, string> {
@@ -240,22 +266,23 @@ function market(
   function actionsFrom(before: Entries, start: Entries, sent: Sent | undefined, words: string): Action[] {
     const stepped = afterBlock(start, sent === undefined ? [] : [sent], rules);
     if (stepped === undefined) return [];
-    const step = { ...stepped, before, segments, call: sent?.[1], sender: sent && accounts[sent[0]] };
+    const step = { ...stepped, before, segments, call: sent?.call, sender: sent && accounts[sent.party] };
     const broken = checkedStepProperties.find(([, holds]) => !holds(step))?.[0] ?? null;
-    return [{ words, after: stateOf(reduced(stepped.entries, firsts[0]!), broken) }];
+    return [{ words, after: stateOf(reduceEntries(stepped.entries, firsts[0]!), broken) }];
   }
 
   const actionsIn = ({ entries, broken }: State): Action[] =>
     broken !== null || hasEnded(jobIn(entries).status)
       ? []
       : [
-          ...callsIn(entries).flatMap(([sent, words]) => actionsFrom(entries, entries, sent, words)),
-          ...lapsesIn(entries).flatMap(([lapsed, words]) => actionsFrom(entries, lapsed, undefined, words)),
+          ...callsIn(entries).flatMap(({ sent, words }) => actionsFrom(entries, entries, sent, words)),
+          ...lapsesIn(entries).flatMap(({ lapsed, words }) => actionsFrom(entries, lapsed, undefined, words)),
         ];
 
   return {
-    // Only the cache `actions` is written in place. The checker's test for changed states would follow that cache
-    // through all later states, and then compare only `number`.
+    // This turns off the checker's test for states that were changed in place. Only the cache `actions` is written in
+    // place, and the test would walk through that cache into all later states. It could also find nothing, because it
+    // compares fingerprints, which hold only `number`.
     immutable: true,
     init: () => firsts.map((entries) => stateOf(entries, null)),
     actions: (state) => (state.actions ??= actionsIn(state)),

@@ -60,11 +60,11 @@ export async function dial(address: string, options: DialOptions): Promise<Duple
   const parsed = parseAddress(address);
   checkDialOptions(parsed, options);
   const limits = { ...defaultCarrierLimits, ...options.limits };
-  const aborted = (): CarrierFailure => new CarrierFailure('aborted', `The dial of ${address} was aborted.`);
-  if (options.signal?.aborted === true) throw aborted();
+  const abortError = (): CarrierFailure => new CarrierFailure('aborted', `The dial of ${address} was aborted.`);
+  if (options.signal?.aborted === true) throw abortError();
   const failed = new AbortController();
   const { promise, resolve, reject } = Promise.withResolvers<Duplex>();
-  const abort = (): void => reject(aborted());
+  const abort = (): void => reject(abortError());
   const timeOut = (): void =>
     reject(new CarrierFailure('timed-out', `${address} did not answer in ${limits.openMs} ms.`));
   const timer = setTimeout(timeOut, limits.openMs);

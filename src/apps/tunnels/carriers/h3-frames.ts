@@ -36,7 +36,7 @@ export const controlPreface = Buffer.concat([
 ]);
 
 const cutOff = (): Http3Error => new Http3Error(errorCodes.frame, 'The stream ends inside a frame.');
-const unexpected = (type: number): Http3Error =>
+const unexpectedFrameError = (type: number): Http3Error =>
   new Http3Error(errorCodes.frameUnexpected, `A frame of type ${type} is out of place.`);
 
 /** Reads one stream. Its methods throw an `Http3Error` if the other end breaks the protocol. */
@@ -52,7 +52,7 @@ export class FrameReader {
   async head(): Promise<Field[]> {
     const first = await this.#nextKnown();
     if (first === undefined) throw new Error('the stream ended without a message');
-    if (first.type !== frameTypes.headers) throw unexpected(first.type);
+    if (first.type !== frameTypes.headers) throw unexpectedFrameError(first.type);
     return decodeFields(await this.#whole(first.length));
   }
 
@@ -60,7 +60,7 @@ export class FrameReader {
   async *body(): AsyncGenerator<Uint8Array> {
     let hasTrailers = false;
     for (let next = await this.#nextKnown(); next !== undefined; next = await this.#nextKnown()) {
-      if (hasTrailers || next.type > frameTypes.headers) throw unexpected(next.type);
+      if (hasTrailers || next.type > frameTypes.headers) throw unexpectedFrameError(next.type);
       hasTrailers = next.type === frameTypes.headers;
       if (hasTrailers) await this.#skip(next.length);
       else yield* this.#pieces(next.length);
@@ -83,7 +83,7 @@ export class FrameReader {
     }
     checkSettings(await this.#whole(first.length));
     for (let next = await this.#nextKnown(); next !== undefined; next = await this.#nextKnown()) {
-      if (!controlTypes.has(next.type)) throw unexpected(next.type);
+      if (!controlTypes.has(next.type)) throw unexpectedFrameError(next.type);
       await this.#skip(next.length);
     }
     throw new Http3Error(errorCodes.closedCriticalStream, 'The control stream has ended.');

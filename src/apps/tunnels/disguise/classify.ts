@@ -51,12 +51,14 @@ export function classify(ordinary: readonly SeenSession[], suspect: readonly See
     const meanOver = (term: (hits: number, count: number) => number): number =>
       (term(right[0]!, ordinary.length) + term(right[1]!, suspect.length)) / 2;
     // Agresti and Caffo (The American Statistician 54, 2000): one more hit and one more miss in each class.
-    const adjusted = (hits: number, count: number): number => (hits + 1) / (count + 2);
+    const smoothedShare = (hits: number, count: number): number => (hits + 1) / (count + 2);
     const half =
       1.96 *
-      Math.sqrt(meanOver((hits, count) => (adjusted(hits, count) * (1 - adjusted(hits, count))) / (count + 2)) / 2);
+      Math.sqrt(
+        meanOver((hits, count) => (smoothedShare(hits, count) * (1 - smoothedShare(hits, count))) / (count + 2)) / 2,
+      );
     const balancedAccuracy = meanOver((hits, count) => hits / count);
-    const centre = meanOver(adjusted);
+    const centre = meanOver(smoothedShare);
     return { balancedAccuracy, low: Math.max(0, centre - half), high: Math.min(1, centre + half), learner: name };
   });
   return results.reduce((best, result) => (result.balancedAccuracy > best.balancedAccuracy ? result : best));

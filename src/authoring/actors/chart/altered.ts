@@ -66,7 +66,7 @@ function withoutWaiting(machine: AnyStateMachine, records: string): AnyStateMach
   const isAwaited = (command: IssuedCommand): command is Save =>
     command.type === 'save' && kindOfKey(command.key) === records;
   /** Takes a step, then immediately the steps that the acknowledgements of its saves would trigger. */
-  const released = (take: (scope: Scope) => Snapshot, event: unknown, scope: Scope): Snapshot => {
+  const stepAndSave = (take: (scope: Scope) => Snapshot, event: unknown, scope: Scope): Snapshot => {
     const saves: Save[] = [];
     const hand = (scope as unknown as { actionExecutor: (action: HandedOut) => void }).actionExecutor;
     const noteAction = (action: HandedOut): void => {
@@ -82,13 +82,15 @@ function withoutWaiting(machine: AnyStateMachine, records: string): AnyStateMach
     return snapshot;
   };
   const step = (snapshot: Snapshot, event: StepEvent, scope: Scope): Snapshot =>
-    snapshot.status === 'active' ? released((own) => machine.transition(snapshot, event, own), event, scope) : snapshot;
+    snapshot.status === 'active'
+      ? stepAndSave((own) => machine.transition(snapshot, event, own), event, scope)
+      : snapshot;
   const transition = (snapshot: Snapshot, event: StepEvent, scope: Scope): Snapshot => {
     const { type, key } = event as { readonly type: string; readonly key?: string };
     return type === 'saved' && kindOfKey(key!) === records ? snapshot : step(snapshot, event, scope);
   };
   const getInitialSnapshot = (scope: Scope, input: unknown): Snapshot =>
-    released((own) => machine.getInitialSnapshot(own as never, input as never) as Snapshot, input, scope);
+    stepAndSave((own) => machine.getInitialSnapshot(own as never, input as never) as Snapshot, input, scope);
   const changed = { transition: { value: transition }, getInitialSnapshot: { value: getInitialSnapshot } };
   return Object.create(machine, changed) as AnyStateMachine;
 }

@@ -33,8 +33,8 @@ const lastViews = new Map<NodeId, ViewedState>();
 const lastViewsMax = 64;
 
 /** The state of a context, to which only this module writes. */
-function stored(state: object): ValueMap;
-function stored(state: object): object {
+function asStoredState(state: object): ValueMap;
+function asStoredState(state: object): object {
   return state;
 }
 
@@ -81,13 +81,13 @@ export class StepState implements DraftStep {
 
   get draft(): StateDraft {
     this.#isPlain = false;
-    return (this.#draft ??= new StateDraft(this, stored(this.#step.state.state)));
+    return (this.#draft ??= new StateDraft(this, asStoredState(this.#step.state.state)));
   }
 
   #readsPlain(): boolean {
     if (this.#isPlain !== undefined) return this.#isPlain;
     const context = this.#step.state;
-    this.#isPlain = !needsViews(stored(context.state));
+    this.#isPlain = !needsViews(asStoredState(context.state));
     // Bytes cannot be frozen, so each step gets its own.
     if (this.#isPlain && holdsBytes(context.state)) context.state = this.#role.keep(context.state, 'state');
     return this.#isPlain;
@@ -95,7 +95,7 @@ export class StepState implements DraftStep {
 
   read(): unknown {
     if (this.#readsPlain()) return withBigInts(this.#step.state.state);
-    const state = this.#draft?.isOpen ? this.#draft.snapshot() : stored(this.#step.state.state);
+    const state = this.#draft?.isOpen ? this.#draft.snapshot() : asStoredState(this.#step.state.state);
     this.#lastRead = viewState(state, this.#lastRead ?? lastViews.get(this.#step.state.self));
     return this.#lastRead.view;
   }
@@ -105,14 +105,14 @@ export class StepState implements DraftStep {
       throw new Error('set takes the fields that change, as in set({ count: state.count + 1 })');
     }
     if (this.#readsPlain() && this.#setPlain(changes)) return;
-    for (const field of Object.keys(changes)) this.draft.setField(field, stored(changes)[field]);
+    for (const field of Object.keys(changes)) this.draft.setField(field, asStoredState(changes)[field]);
   }
 
   /** Returns whether the changes were plain too. */
   #setPlain(changes: object): boolean {
     const context = this.#step.state;
-    const before = stored(context.state);
-    const given = stored(changes);
+    const before = asStoredState(context.state);
+    const given = asStoredState(changes);
     let areScalars = true;
     for (const field of Object.keys(changes)) {
       if (!Object.hasOwn(before, field)) {

@@ -92,7 +92,7 @@ function saveAgain(step: StewardStep): void {
 
 /** Saves end in their order, so no newer roster has been adopted since. */
 function rosterSavedAgain(step: StewardStep, failure: string | null): void {
-  if (failure === null) adoptRoster(step, step.state.roster!, true);
+  if (failure === null) adoptRoster(step, step.state.roster!, { isSaved: true });
   else step.set({ saveRosterAt: step.mono + diskRetryUs });
 }
 
@@ -116,7 +116,7 @@ function rosterSaved(step: StewardStep, failure: string | null): void {
   const news = roster.nodes.map(describeEntry).filter((line) => !before.has(line));
   step.log('info', [`has version ${roster.version} of the roster`, ...news].join('; '));
   reportNewKey(step, roster);
-  adoptRoster(step, roster, failure === null);
+  adoptRoster(step, roster, { isSaved: failure === null });
   update(step, { phase: 'done' });
 }
 
@@ -140,7 +140,7 @@ function describeEntry(entry: RosterEntry): string {
 }
 
 /** Makes a roster the steward's own, and tells the supervisor. */
-export function adoptRoster(step: StewardStep, roster: SignedRoster, isSaved: boolean): void {
+export function adoptRoster(step: StewardStep, roster: SignedRoster, { isSaved }: { readonly isSaved: boolean }): void {
   const { node } = step.state.config;
   const hadJoined = step.hasJoined;
   step.set({ roster, saveRosterAt: isSaved ? null : step.mono + diskRetryUs });

@@ -86,7 +86,7 @@ function keyTaken(step: StewardStep, key: string, { networkKey, isNew, roster: d
   const saved = step.state.roster;
   const roster = (deployed?.version ?? 0) > (saved?.version ?? 0) ? deployed : saved;
   step.set({ key, networkKey, isNew });
-  if (roster !== null) adoptRoster(step, roster, true);
+  if (roster !== null) adoptRoster(step, roster, { isSaved: true });
   step.answer(call, null);
 }
 

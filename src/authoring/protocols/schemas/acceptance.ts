@@ -199,8 +199,8 @@ const lengths = new Set(['effect/schema/isMinLength', 'effect/schema/isMaxLength
 function lengthBounds({ checks, elements, rest }: SchemaAST.Arrays): CheckedRange | undefined {
   const all = filtersOf(checks).map(representationOf);
   if (elements.length > 0 || rest.length !== 1 || !all.every(({ id = '' }) => lengths.has(id))) return undefined;
-  const stated = (name: string): number[] => all.flatMap(({ payload }) => payload?.[name] ?? []);
-  return [Math.max(0, ...stated('minLength')), Math.min(...stated('maxLength'))];
+  const listStatedBounds = (name: string): number[] => all.flatMap(({ payload }) => payload?.[name] ?? []);
+  return [Math.max(0, ...listStatedBounds('minLength')), Math.min(...listStatedBounds('maxLength'))];
 }
 
 function listAcceptance(ast: SchemaAST.Arrays, nested: Undeclared): Accepts | undefined {

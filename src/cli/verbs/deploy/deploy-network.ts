@@ -78,7 +78,7 @@ export async function deployNetwork(
   await checkCarriedTimeouts(loaded, data, surroundings.terminal);
   const duties = dutiesOf(registry);
   const signed = signedDeployment({ scenario, registry, flags, pemOf: (node) => keys.pemOf(node), route: () => route });
-  const [unfixed] = fixedRosterProblems(loaded, signed !== undefined);
+  const [unfixed] = fixedRosterProblems(loaded, { isRosterSigned: signed !== undefined });
   if (unfixed !== undefined) throw new CommandRefused(problemText(unfixed));
   const nodes = signed?.ownNodes ?? scenario.nodes;
   const own = new Set(nodeIdsOf(nodes));

@@ -34,16 +34,16 @@ export function chooseInstallation(folder: string, root: string = packageRoot): 
     const path = /^(?:file:(?!~)|(?=\.{0,2}\/))(.+)$/u.exec(specifier)?.[1];
     return path === undefined
       ? { specifier, isCheckout: false, notes: [] }
-      : fromPath(folder, resolve(project, path), false);
+      : fromPath(folder, resolve(project, path), { isCheckout: false });
   }
-  if (existsSync(join(root, 'build.mjs'))) return fromPath(folder, root, true);
+  if (existsSync(join(root, 'build.mjs'))) return fromPath(folder, root, { isCheckout: true });
   throw new CommandRefused(
     'No package.json says where this Orrery was installed from, so a project cannot depend on it. ' +
       'Run "npm install" with its tarball or git URL in the folder of the project, and then "npx orrery init".',
   );
 }
 
-function fromPath(folder: string, absolute: string, isCheckout: boolean): Installation {
+function fromPath(folder: string, absolute: string, { isCheckout }: { readonly isCheckout: boolean }): Installation {
   const path = relative(folder, absolute).replaceAll(sep, '/');
   const note = `Orrery comes from ${path}, outside of the project. For CI, install it from a git URL or a tarball that you commit.`;
   return { specifier: `file:${path}`, isCheckout, notes: path.split('/')[0] === '..' ? [note] : [] };

@@ -183,7 +183,7 @@ async function joinFirst(joining: Joining): Promise<Uint8Array> {
 
   let isKeyUnused = false;
   try {
-    const secret = openIdentity(data, {}, false);
+    const secret = openIdentity(data, {}, { hasLived: false });
     const redeemed = withPresentKey(secret, configuration, invitation);
     saveRoster(file, await redeem(redeemed, { ...applicant, secret }), earlierVersion);
     joining.saveSettings();
@@ -244,7 +244,7 @@ async function joinAgain(joining: Joining, earlier: EarlierMembership): Promise<
     if (earlier.changesNetwork) peekVaultFile(data);
 
     rejoining.begin();
-    const secret = openIdentity(rejoining.keyFolder, {}, false);
+    const secret = openIdentity(rejoining.keyFolder, {}, { hasLived: false });
     const roster = await redeem(invitation, { ...applicant, secret });
 
     rejoining.setAside(earlier, rule);

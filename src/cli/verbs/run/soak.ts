@@ -167,7 +167,7 @@ async function networkOf(
   const soaked = {
     ...scenario,
     faults: [...scenario.faults, ...drawn],
-    ...(scenario.calls && { calls: lasting(scenario.calls, loaded, durationUs) }),
+    ...(scenario.calls && { calls: withDuration(scenario.calls, loaded, durationUs) }),
     virtualTimeMaxUs: Math.max(scenario.virtualTimeMaxUs, durationUs),
   };
   return {
@@ -203,7 +203,7 @@ function withoutEnding(
 }
 
 /** A workload that states no end lasts for the whole soak. */
-function lasting(plan: CallPlan, { words, registry }: LoadedScenario, durationUs: number): CallPlan {
+function withDuration(plan: CallPlan, { words, registry }: LoadedScenario, durationUs: number): CallPlan {
   const written = [words[youngerKey('workload', registry)]].flat();
   const workloads = plan.workloads.map((workload, index) => {
     const keys = Object.keys(written[index] ?? {});

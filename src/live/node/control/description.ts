@@ -140,9 +140,9 @@ export function controlDescription(
   operations: OperationDefinitions = {},
   members?: DescribedMembers,
 ): Description {
-  if (members === undefined) return describe(work, operations, false);
-  const whole = describe(work, operations, true);
-  const parts = [...members].map(([node, own]) => ({ node, ...describe(work, own, false) }));
+  if (members === undefined) return describe(work, operations, { isMachine: false });
+  const whole = describe(work, operations, { isMachine: true });
+  const parts = [...members].map(([node, own]) => ({ node, ...describe(work, own, { isMachine: false }) }));
   const paths = parts.flatMap(({ node, paths: own }) =>
     Object.entries(own).map(([path, methods]) => [
       `${membersPath}${node}${path}`,
@@ -161,7 +161,11 @@ export function controlDescription(
   };
 }
 
-function describe(work: WorkDefinition, operations: OperationDefinitions, isMachine: boolean): Description {
+function describe(
+  work: WorkDefinition,
+  operations: OperationDefinitions,
+  { isMachine }: { readonly isMachine: boolean },
+): Description {
   const api = controlApiOf(work, isMachine);
   const { openapi, info, paths, components } = opened<unknown>(OpenApi.fromApi(api)) as Description;
   // `Problem` takes the place of these two.

@@ -23,12 +23,12 @@ export function machineOf(members: Members, { main, askers, workName }: MachineD
     ),
   });
   // Finished nodes are left out of the readiness, so that they do not keep the running nodes from serving.
-  const unfinished = (): typeof nodes => nodes.filter(({ node }) => node.status().phase !== 'ended');
+  const listUnfinished = (): typeof nodes => nodes.filter(({ node }) => node.status().phase !== 'ended');
   const ambiguityRefusal =
     askers.length > 1 ? `${askers.join(' and ')} can do this: ask one at ${membersPath}ID/v1/${workName}` : undefined;
   return {
     health: () => checksOf(nodes, (node) => node.health()),
-    readiness: () => checksOf(unfinished().length > 0 ? unfinished() : nodes, (node) => node.readiness()),
+    readiness: () => checksOf(listUnfinished().length > 0 ? listUnfinished() : nodes, (node) => node.readiness()),
     status: (): MachineStatus => ({ ...mainNode.status(), members: nodes.map(({ node }) => node.status()) }),
     peers: () => joinedPeers(nodes.flatMap(({ node }) => node.peers().peers).filter(({ id }) => !members.has(id))),
     work: () =>

@@ -41,7 +41,7 @@ export type NodeOrder =
   /** The fault injector has handled the observation with this number, and the node stays alive. */
   | { readonly kind: 'carryOn'; readonly number: number };
 
-/** The faults that are in force when a node starts. */
+/** A node's standing orders, which it gets at its start: the faults that are in force, and what it must report. */
 export interface Standing {
   /** Kinds of observations that some fault waits for: the node stops at each until it gets `carryOn`. */
   readonly awaited: readonly string[];
@@ -56,6 +56,7 @@ export interface Standing {
   readonly version?: string;
 }
 
+/** The standing orders of a node that runs without a fault injector. */
 export const unconducted: Standing = { awaited: [], showsStates: false, orders: [] };
 
 export type NodeReport =

@@ -119,11 +119,11 @@ export class SenderPort {
   }
 
   #later(delayUs: Micros, action: () => void): void {
-    const callOff = afterWorkingTime(delayUs, this.#world.now, () => {
-      this.#awaited.delete(callOff);
+    const cancel = afterWorkingTime(delayUs, this.#world.now, () => {
+      this.#awaited.delete(cancel);
       action();
     });
-    this.#awaited.add(callOff);
+    this.#awaited.add(cancel);
   }
 
   #leave(frame: Frame): void {
@@ -233,7 +233,7 @@ export class SenderPort {
 
   /** The node is gone; its waiting frames are dropped. */
   close(): void {
-    for (const callOff of this.#awaited) callOff();
+    for (const cancel of this.#awaited) cancel();
     this.#awaited.clear();
     this.#channels.clear();
   }

@@ -161,19 +161,19 @@ function writeFiles(folder: string, nodes: Iterable<NodeToBackUp>, draft: string
   syncFolder(dirname(folder));
 }
 
-const damaged = (path: string, why: string): BackupRefused =>
+const damageError = (path: string, why: string): BackupRefused =>
   new BackupRefused(`${path} is damaged (${why}): use another backup`, path);
 
 function readFile(path: string, bytesMax: number): Uint8Array {
   const stat = orRefuseAs(BackupRefused, 'read', path, () => statSync(path));
-  if (!stat.isFile() || stat.size > bytesMax) throw damaged(path, 'it is no file, or too large');
+  if (!stat.isFile() || stat.size > bytesMax) throw damageError(path, 'it is no file, or too large');
   return new Uint8Array(orRefuseAs(BackupRefused, 'read', path, () => readFileSync(path)));
 }
 
 function readChecked(path: string, digest: string, passphrase?: Passphrase): Uint8Array {
   const stored = readFile(path, limits.modelBlobBytesMax);
   const bytes = passphrase?.decrypt(stored) ?? stored;
-  if (sha256(bytes) !== digest) throw damaged(path, 'it is cut short or changed: its SHA-256 differs');
+  if (sha256(bytes) !== digest) throw damageError(path, 'it is cut short or changed: its SHA-256 differs');
   return bytes;
 }
 
@@ -182,7 +182,7 @@ function jsonIn(path: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw damaged(path, 'it is cut short, or no JSON');
+    throw damageError(path, 'it is cut short, or no JSON');
   }
 }
 
@@ -190,14 +190,14 @@ function jsonIn(path: string): unknown {
 export function nodesOfBackup(folder: string): readonly BackedUpNode[] {
   const path = join(folder, manifestName);
   const content = jsonIn(path);
-  if (!Schema.is(Schema.Struct({ format: Schema.Int }))(content)) throw damaged(path, 'it names no format');
+  if (!Schema.is(Schema.Struct({ format: Schema.Int }))(content)) throw damageError(path, 'it names no format');
   if (content.format !== formats.plain && content.format !== formats.encrypted) {
     const words = `${path} has format ${content.format}, and this Orrery reads formats 1 and 2`;
     throw new BackupRefused(`${words}: restore it with the Orrery that wrote it, or a later one`, path);
   }
   const read = Schema.decodeUnknownOption(Manifest)(content);
-  if (read._tag === 'None') throw damaged(path, 'it holds no list of nodes');
-  if (sha256(encode(read.value.nodes)) !== read.value.sha256) throw damaged(path, 'its SHA-256 differs');
+  if (read._tag === 'None') throw damageError(path, 'it holds no list of nodes');
+  if (sha256(encode(read.value.nodes)) !== read.value.sha256) throw damageError(path, 'its SHA-256 differs');
   return read.value.nodes;
 }
 
@@ -224,13 +224,13 @@ export function readBackedUp(folder: string, backedUp: BackedUpNode): NodeCopy {
   const bytes = readChecked(path, digest);
   const decrypted = isEncrypted && decryptNode(folder, bytes, keyFile);
   const content: unknown = decode(decrypted?.plaintext ?? bytes);
-  if (!Schema.is(NodeFile)(content)) throw damaged(path, 'it holds no node');
+  if (!Schema.is(NodeFile)(content)) throw damageError(path, 'it holds no node');
   const stored = { records: content.records as ValueMap, vault: content.vault as ValueMap };
   const blobs = new Map<string, Uint8Array>();
   const notBlobs = new Set(content.notBlobs);
   forEachBlobRef(stored.records, ({ blob }) => {
     if (notBlobs.has(blob)) return;
-    if (!Schema.is(Hex)(blob)) throw damaged(path, 'a record names no blob');
+    if (!Schema.is(Hex)(blob)) throw damageError(path, 'a record names no blob');
     const file = blobPath(folder, blob, isEncrypted && content.secret);
     if (!blobs.has(blob)) blobs.set(blob, readChecked(file, blob, decrypted?.passphrase));
   });

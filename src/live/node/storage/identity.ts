@@ -36,7 +36,11 @@ const fileBytesMax = 4_096;
  * The secret seed of the folder's key. Where there is no key file it makes one, unless the node `hasLived`
  * here or its public key is already known. Throws `IdentityRefused`.
  */
-export function openIdentity(folder: string, { secret, publicKey }: IdentityOptions, hasLived: boolean): Uint8Array {
+export function openIdentity(
+  folder: string,
+  { secret, publicKey }: IdentityOptions,
+  { hasLived }: { readonly hasLived: boolean },
+): Uint8Array {
   assert(secret === undefined || secret.length === secretBytes, `an Ed25519 secret has ${secretBytes} bytes`);
   const path = join(folder, identityFileName);
   if (secret !== undefined) expectKey(secret, publicKey, 'the secret that was given', path);

@@ -38,7 +38,7 @@ export function countLives(folder: string): number {
 }
 
 /** Starts the journal of a life. Throws `JournalRefused`, also where that life already has one. */
-export function beginJournal(folder: string, life: number, fsync: boolean): JournalWriter {
+export function beginJournal(folder: string, life: number, { fsync }: { readonly fsync: boolean }): JournalWriter {
   assert(Number.isSafeInteger(life) && life >= 0, `a life is numbered from 0, got ${life}`);
   const path = journalPath(folder, life);
   orRefuseAs(JournalRefused, 'make', dirname(path), () => mkdirSync(dirname(path), { recursive: true, mode: 0o700 }));

@@ -115,7 +115,7 @@ export function copyStorage(folder: string): StorageCopy {
 /** Copies a node's storage, its files and its secret key. The key must belong to `publicKey`. */
 export function copyNode(folder: string, publicKey: Uint8Array, fileNames: FileNames): NodeCopy {
   return {
-    secret: openIdentity(folder, { publicKey }, true),
+    secret: openIdentity(folder, { publicKey }, { hasLived: true }),
     ...copyStorage(folder),
     ...copyFiles(folder, fileNames),
     lives: countLives(folder),
@@ -220,7 +220,7 @@ export async function fillFolder(
 ): Promise<void> {
   // A node refuses an empty file of records once it has a journal, so an interrupted restore starts no node.
   orRefuseAs(NodeFolderRefused, 'write', folder, () => writeFileSync(recordsPath(folder), '', { mode: 0o600 }));
-  beginJournal(folder, nextLife - 1, true).close();
+  beginJournal(folder, nextLife - 1, { fsync: true }).close();
   for (const name of fileNames) {
     const content = copy.files?.[name];
     if (content !== undefined) replaceFile(join(folder, name), content, { mode: 0o600, flush: true });

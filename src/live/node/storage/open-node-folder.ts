@@ -73,7 +73,7 @@ class OpenNodeFolder implements NodeFolder {
     this.#fsync = options.fsync ?? false;
     this.#lives = countLives(path);
     const hasLived = this.#lives > 0;
-    this.secret = openIdentity(path, options, hasLived);
+    this.secret = openIdentity(path, options, { hasLived });
     this.records = new SqliteRecords(join(path, 'records.sqlite'), {
       bytesMax: options.diskBytesMax ?? limits.diskBytesMax,
       hasLived,
@@ -89,7 +89,7 @@ class OpenNodeFolder implements NodeFolder {
   beginLife(): JournalWriter {
     assert(this.#isOpen, () => `a life begins in ${this.path} after it was closed`);
     this.#journal?.close();
-    this.#journal = beginJournal(this.path, this.#lives, this.#fsync);
+    this.#journal = beginJournal(this.path, this.#lives, { fsync: this.#fsync });
     this.#lives += 1;
     return this.#journal;
   }

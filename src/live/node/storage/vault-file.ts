@@ -89,14 +89,14 @@ export function peekVaultFile(folder: string, opened?: number): readonly VaultEn
 
 function read(path: string, opened?: number): { version: number; entries: readonly VaultEntry[] } | undefined {
   if (!isFilePresent(VaultFileRefused, path)) return undefined;
-  const damaged = (why: string): Error => {
+  const damageError = (why: string): Error => {
     const remedy = isVaultMarked(dirname(path))
       ? 'it has privacy budgets or consents, so restore a backup'
       : 'move it away to start with new keys, which peers will see as a new identity';
     return new VaultFileRefused(`${path} is damaged (${why}): ${remedy}`, path);
   };
   const stat = orRefuseAs(VaultFileRefused, 'read', path, () => statSync(path));
-  if (stat.size > fileBytesMax) throw damaged('it is not a vault');
+  if (stat.size > fileBytesMax) throw damageError('it is not a vault');
   if (process.platform !== 'win32' && (stat.mode & 0o077) !== 0) {
     throw new VaultFileRefused(
       `${path} holds secret keys, and other users have access to it: run chmod 600 ${path}`,
@@ -105,7 +105,7 @@ function read(path: string, opened?: number): { version: number; entries: readon
   }
   const bytes = orRefuseAs(VaultFileRefused, 'read', path, () => readFileSync(opened ?? path));
   if (bytes.length < offsets.body || bytes.toString('latin1', 0, magic.length) !== magic) {
-    throw damaged('it is not a vault');
+    throw damageError('it is not a vault');
   }
   const version = bytes.readUInt32LE(offsets.version);
   if (version !== versions.plain && version !== versions.encrypted) {
@@ -113,11 +113,11 @@ function read(path: string, opened?: number): { version: number; entries: readon
     throw new VaultFileRefused(`${path} has version ${version}, and ${known}: use the one that wrote it`, path);
   }
   const body = new Uint8Array(bytes.subarray(offsets.body));
-  if (checksumOf(body) !== bytes.readUInt32LE(offsets.checksum)) throw damaged('its checksum is wrong');
+  if (checksumOf(body) !== bytes.readUInt32LE(offsets.checksum)) throw damageError('its checksum is wrong');
   const plaintext = version === versions.plain ? body : decryptWithPassphrase('VAULT', body);
   if (typeof plaintext === 'string') throw new VaultFileRefused(`${path} ${plaintext}`, path);
   const pairs = decode(plaintext);
-  if (!Array.isArray(pairs) || !pairs.every(isPair)) throw damaged('it holds no list of entries');
+  if (!Array.isArray(pairs) || !pairs.every(isPair)) throw damageError('it holds no list of entries');
   return { version, entries: pairs.map(([handle, value]) => ({ handle, value, keep: 'disk' })) };
 }
 

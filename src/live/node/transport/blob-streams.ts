@@ -108,13 +108,13 @@ export async function writeAnswer(
     offset = end;
     events.wrote(offset);
     if (!stream.writableNeedsDrain) continue;
-    await drained(stream);
+    await waitUntilDrained(stream);
     events.progressed();
   }
 }
 
 /** Resolves when a stream can be written again. From its second use on, libp2p's own `onDrain` resolves at once. */
-async function drained(stream: Stream): Promise<void> {
+async function waitUntilDrained(stream: Stream): Promise<void> {
   while (stream.writableNeedsDrain) {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const end = (): void => reject(new Error('the stream ended before everything was sent'));

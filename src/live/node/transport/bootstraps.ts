@@ -63,7 +63,7 @@ export class Bootstraps {
         if (target === address && !text.includes('/p2p/')) {
           target = address.encapsulate(`/p2p/${connection.remotePeer.toString()}`);
         }
-        await closed(connection, signal);
+        await waitUntilClosed(connection, signal);
       } catch (error) {
         if (signal.aborted || isSelf(error)) return;
         failures += 1;
@@ -89,7 +89,7 @@ function describeDialError(error: unknown): string {
   return reasonOf(error, false, false) === 'refused' ? 'refuses the connection' : 'does not answer';
 }
 
-async function closed(connection: Connection, signal: AbortSignal): Promise<void> {
+async function waitUntilClosed(connection: Connection, signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const end = (): void => resolve();
   connection.addEventListener('close', end);

@@ -263,14 +263,16 @@ export class Session {
         const giveUp = (): void => this.end('stalled');
         const deadline = setTimeout(giveUp, blobsTimeoutMs(length, limits)).unref();
         const stall = setTimeout(giveUp, stallTimeoutMs(limits)).unref();
-        const progressed = (): void => {
+        const noteProgress = (): void => {
           stall.refresh();
           this.progressed(connection);
         };
-        const large = await readAnnounced(pieces, length, { progressed, takeUrgent: take }).finally(() => {
-          clearTimeout(deadline);
-          clearTimeout(stall);
-        });
+        const large = await readAnnounced(pieces, length, { progressed: noteProgress, takeUrgent: take }).finally(
+          () => {
+            clearTimeout(deadline);
+            clearTimeout(stall);
+          },
+        );
         if (large !== undefined) await take(large.envelope, large.bytes);
       });
       if (isTaken !== true) throw new PieceTooLong(length, envelopeBytesMax);

@@ -103,12 +103,12 @@ export function joinLayers(layers: readonly Layer[], at: Position): SourceNode {
   for (const layer of layers) {
     if (layer.has('id')) for (const key of sayWho) entries.delete(key);
     if (layer.has('role') || layer.has('index')) entries.delete('id');
-    for (const [key, entry] of layer) entries.set(key, key === 'set' ? appended(entries.get(key), entry) : entry);
+    for (const [key, entry] of layer) entries.set(key, key === 'set' ? appendEntry(entries.get(key), entry) : entry);
   }
   return { kind: 'map', at, entries };
 }
 
-function appended(earlier: SourceEntry | undefined, later: SourceEntry): SourceEntry {
+function appendEntry(earlier: SourceEntry | undefined, later: SourceEntry): SourceEntry {
   if (earlier === undefined) return later;
   // A file may write a single value without brackets.
   const items = [earlier, later].flatMap(({ node }) => (node.kind === 'list' ? node.items : [node]));

@@ -129,7 +129,7 @@ export function readSummaryAt(
   path: string,
   loaded: LoadedScenario,
   file: string,
-  isSigned: boolean = false,
+  { isSigned = false } = {},
 ): DataSummary | string {
   if (statSync(path).size > fileBytesMax) return `${path} is larger than 2 GiB`;
   const bytes = bytesIfReadable(path);

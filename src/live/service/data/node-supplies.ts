@@ -166,7 +166,7 @@ function findSummary(
   { file, dataFolders, summaryPath }: Places,
 ): DataSummary | string | undefined {
   if (summaryPath === undefined) return readSummary(loaded, file, dataFolders);
-  return summaryPath === null ? undefined : readSummaryAt(summaryPath, loaded, file, true);
+  return summaryPath === null ? undefined : readSummaryAt(summaryPath, loaded, file, { isSigned: true });
 }
 
 /** Files that a node does have take precedence, because they may be newer than the summary. */

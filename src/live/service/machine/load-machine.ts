@@ -96,13 +96,14 @@ function configurationOf(
   const gets = (fits: (node: NodeId) => boolean): boolean => (machine.some(fits) ? fits(id) : id === given.id);
   const isSite = gets((node) => roleOf(scenario, node).whyUnwilling !== undefined);
   const isAsker = gets((node) => roleOf(scenario, node).name === workOf(scenario.registry.systems).asker.role);
-  const moved = (addresses: readonly string[]): string[] => addresses.map((one) => movedPort(one, machine.indexOf(id)));
+  const movePorts = (addresses: readonly string[]): string[] =>
+    addresses.map((one) => movedPort(one, machine.indexOf(id)));
   return {
     ...common,
     id,
     data: join(given.data, id),
-    listen: moved(given.listen),
-    announce: moved(given.announce),
+    listen: movePorts(given.listen),
+    announce: movePorts(given.announce),
     journalMax: Math.max(journalBytesMin, Math.floor(given.journalMax / machine.length)),
     start: start === 'demand' && !isAsker ? 'stay' : start,
     ...(site !== undefined && gets((node) => readsSite(scenario, node)) && { site }),

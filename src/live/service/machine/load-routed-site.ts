@@ -30,7 +30,7 @@ interface RoutedSite {
 export async function loadRoutedSite(site: RoutedSite, loadMember: LoadMember): Promise<MachineLoaded> {
   const { configuration, membership, mate, scenario } = site;
   const { id: node, data, roster, journal } = configuration;
-  const secret = secretOfMate(openIdentity(data, { publicKey: membership.keyOf(node)! }, true), mate);
+  const secret = secretOfMate(openIdentity(data, { publicKey: membership.keyOf(node)! }, { hasLived: true }), mate);
   const read = await readRoute(roster);
   if (read.kind === 'refused') return read;
 

@@ -71,10 +71,10 @@ export function textLine(beginning: string, { frame, data = {} }: LogFields): st
 }
 
 const valuesOf = (data: ValueMap): (readonly [key: string, json: string])[] =>
-  Object.entries(data).map(([key, value]) => [key, shortened(valueToJson(value))]);
+  Object.entries(data).map(([key, value]) => [key, shortenJson(valueToJson(value))]);
 
 /** The JSON of a value, truncated with a note of how much is left out. */
-function shortened(json: string): string {
+function shortenJson(json: string): string {
   if (json.length <= valueCharactersMax) return json;
   const kept = truncated(json, valueCharactersMax);
   return JSON.stringify(`${kept}… and ${json.length - kept.length} characters more`);

@@ -119,7 +119,7 @@ export async function loadNodeOf(
   const problems = deploymentProblems(loaded);
   const read = await peersOf(configuration, scenario.nodes, options.membership);
   if (read.kind === 'refused') problems.push(...read.problems);
-  else problems.push(...fixedRosterProblems(loaded, read.membership !== undefined));
+  else problems.push(...fixedRosterProblems(loaded, { isRosterSigned: read.membership !== undefined }));
   const { site, shares } = configuration;
   const data = await readSupplies(loaded, id, { file, dataFolders, summaryPath, site, shares });
   if (data.kind === 'refused') problems.push(...data.problems);

@@ -29,7 +29,7 @@ export function strangerIn({ id, data, scenario }: NodeConfiguration, loaded: Lo
     return problem(scenario, `admits no stranger as ${role}: its open roles are ${opening.roles.join(', ')}`);
   }
   try {
-    const { publicKey } = ed25519Node.signerOf(openIdentity(data, {}, true));
+    const { publicKey } = ed25519Node.signerOf(openIdentity(data, {}, { hasLived: true }));
     if (strangerWithKey([role], publicKey) === id) return { id, publicKey, addresses: [] };
     return problem(data, `does not hold the key of ${id}: name the folder of that node`);
   } catch (error) {

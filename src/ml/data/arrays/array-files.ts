@@ -105,7 +105,7 @@ function npyValues(
   littleEndian: boolean,
 ): StoredValues & { readonly each: number } {
   const type = numberTypes.find(({ numpy }) => numpy === code);
-  if (type !== undefined) return { ...storedNumbers(data, type, littleEndian), each: type.bytes };
+  if (type !== undefined) return { ...storedNumbers(data, type, { littleEndian }), each: type.bytes };
   const length = Number(code.slice(1));
   if (!/^[US][1-9]\d*$/u.test(code) || length > textMax) {
     const what = code.startsWith('O')
@@ -159,5 +159,5 @@ function tensorOf(place: string, entry: unknown, data: Uint8Array): StoredArray 
     const found = `${type.name} [${shape.join(', ')}] has ${needed} bytes, and ${own.length} are there`;
     throw new DatasetRefused(place, `${found}: the file is cut short or damaged`);
   }
-  return { place, shape, strides: stridesOf(shape, 'C'), ...storedNumbers(own, type, true) };
+  return { place, shape, strides: stridesOf(shape, 'C'), ...storedNumbers(own, type, { littleEndian: true }) };
 }

@@ -17,7 +17,7 @@ export interface ArrayPart {
   /** Whether the name of the input array suggests token ids (`tokenNames`). */
   readonly namesTokens: boolean;
   /** Columns of the inputs, from 0, that are not features. */
-  readonly taken: ReadonlySet<number>;
+  readonly nonFeatureColumns: ReadonlySet<number>;
   readonly labels: readonly StoredArray[];
   readonly clients: StoredArray | undefined;
 }
@@ -29,19 +29,19 @@ const usualNames = {
 } as const;
 
 type Use = 'train' | 'test';
-const folded = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\d]/gu, '');
-const stemOf = (name: string): string => folded(name).replace(/^(?:train|test)|(?:train|test)$/u, '');
+const normalizeName = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\d]/gu, '');
+const stemOf = (name: string): string => normalizeName(name).replace(/^(?:train|test)|(?:train|test)$/u, '');
 
 /** Finds the variant of a name for a split: `x_test` or `testX` for `x` or `x_train`. */
-function markedName(arrays: StoredArrays, name: string, use: Use): string | undefined {
-  return [...arrays.keys()].find((key) => [stemOf(name) + use, use + stemOf(name)].includes(folded(key)));
+function findSplitName(arrays: StoredArrays, name: string, use: Use): string | undefined {
+  return [...arrays.keys()].find((key) => [stemOf(name) + use, use + stemOf(name)].includes(normalizeName(key)));
 }
 
 function nameIn(arrays: StoredArrays, name: string, use: Use): string | undefined {
   if (use === 'train' && arrays.has(name)) return name;
   return (
-    markedName(arrays, name, use) ??
-    (arrays.has(name) ? name : [...arrays.keys()].find((key) => folded(key) === folded(name)))
+    findSplitName(arrays, name, use) ??
+    (arrays.has(name) ? name : [...arrays.keys()].find((key) => normalizeName(key) === normalizeName(name)))
   );
 }
 
@@ -55,16 +55,16 @@ export function partsOf(
   options: OwnOptions,
   input: Pick<DatasetInput, 'files'>,
 ): ArrayPart[] {
-  const find = (word: string, names: readonly string[], use: Use): string => {
+  const find = (option: string, names: readonly string[], use: Use): string => {
     const found = names.map((name) => nameIn(arrays, name, use)).find((name) => name !== undefined);
     if (found !== undefined) return found;
     const keys = [...arrays.keys()];
     const has = keys.length === 0 ? 'none' : keys.join() === 'arr_0' ? 'one array without a name' : fewOf(keys);
     const forms =
-      word === 'inputs' ? 'the array of the samples' : 'an array, a .npy file, or a column by its number from 1';
+      option === 'inputs' ? 'the array of the samples' : 'an array, a .npy file, or a column by its number from 1';
     throw new DatasetRefused(
       file.name,
-      `there is no array ${quoted(names[0]!)}; it has ${has}: training.${word} names ${forms}`,
+      `there is no array ${quoted(names[0]!)}; it has ${has}: training.${option} names ${forms}`,
     );
   };
   const findInputs = (use: Use): string =>
@@ -72,15 +72,21 @@ export function partsOf(
   const part = (use: Use): ArrayPart => {
     const name = findInputs(use);
     const inputs = checkedInputs(arrays.get(name)!());
-    const taken = new Set(options.ignore?.map((column) => columnIn(inputs, column)));
-    const beside = (word: string, asked: string | undefined): StoredArray => {
+    const nonFeatureColumns = new Set(options.ignore?.map((column) => columnIn(inputs, column)));
+    /**
+     * Finds the labels or the clients of the samples. `asked` is the value of `training.OPTION`: the number of a column
+     * of the inputs, a .npy file, or the name of an array. Without it, the usual names of labels are tried.
+     */
+    const findPerSample = (option: string, asked: string | undefined): StoredArray => {
       if (asked !== undefined && /^\d+$/u.test(asked) && !arrays.has(asked)) {
-        taken.add(columnIn(inputs, asked));
+        nonFeatureColumns.add(columnIn(inputs, asked));
         return columnOf(inputs, columnIn(inputs, asked));
       }
       const names = asked === undefined ? usualNames.label : [asked];
-      const key = isArrayFile(asked) ? undefined : find(word, names, use);
-      const isOfTraining = key === undefined || (!file.isTest && key === find(word, names, 'train'));
+      const key = isArrayFile(asked) ? undefined : find(option, names, use);
+      // Without `testLabel`, the search may end at the labels of the training data: a .npy file, or the same array of
+      // the same file. Those belong to other samples, so they are refused.
+      const isOfTraining = key === undefined || (!file.isTest && key === find(option, names, 'train'));
       if (use === 'test' && options.testLabel === undefined && isOfTraining) {
         throw new DatasetRefused(
           inputs.place,
@@ -93,24 +99,26 @@ export function partsOf(
     const isTest = use === 'test';
     const labels = [isTest ? (testLabel ?? label) : label]
       .flat()
-      .map((asked) => beside(isTest ? 'testLabel' : 'label', asked));
+      .map((asked) => findPerSample(isTest ? 'testLabel' : 'label', asked));
+    // Only training data are dealt to clients. A column of clients is still looked up in test data, so that it is no
+    // feature there either.
     const clients =
       partitionBy === undefined || (isTest && !/^\d+$/u.test(partitionBy))
         ? undefined
-        : beside('partitionBy', partitionBy);
+        : findPerSample('partitionBy', partitionBy);
     return {
       file: file.name,
       isTest,
       inputs,
-      namesTokens: tokenNames.map(folded).includes(stemOf(name)),
-      taken,
+      namesTokens: tokenNames.map(normalizeName).includes(stemOf(name)),
+      nonFeatureColumns,
       labels,
       clients,
     };
   };
   if (file.isTest) return [part('test')];
   const trained = findInputs('train');
-  const tested = markedName(arrays, findInputs('train'), 'test');
+  const tested = findSplitName(arrays, findInputs('train'), 'test');
   return options.testData !== undefined || tested === undefined || tested === trained
     ? [part('train')]
     : [part('train'), part('test')];

@@ -61,7 +61,7 @@ export function arraySamples(
       for (const key of arrays.keys()) stored.add(key);
       const found = partsOf(file, notingReads(arrays, used), options, input);
       for (const { inputs } of found) samples += inputs.shape[0]!;
-      if (samples <= samplesMax) return found.map((part) => placed(part, options));
+      if (samples <= samplesMax) return found.map((part) => layOutPart(part, options));
       throw tooLarge();
     })
     .sort((a, b) => Number(a.isTest) - Number(b.isTest));
@@ -158,9 +158,9 @@ function axesOf({ place, shape }: StoredArray, { channels }: OwnOptions): readon
   return hasChannelsFirst ? [1, 2, 3] : [3, 1, 2];
 }
 
-function placed(part: ArrayPart, options: OwnOptions): Part {
-  const { inputs, taken, labels, clients } = part;
-  const features = valuesIn(inputs.shape.slice(1)) - taken.size;
+function layOutPart(part: ArrayPart, options: OwnOptions): Part {
+  const { inputs, nonFeatureColumns, labels, clients } = part;
+  const features = valuesIn(inputs.shape.slice(1)) - nonFeatureColumns.size;
   if (features < 1 || features > featuresMax) {
     throw new DatasetRefused(inputs.place, `a sample has ${features} features; 1 to ${featuresMax} are possible`);
   }
@@ -179,7 +179,7 @@ function placed(part: ArrayPart, options: OwnOptions): Part {
       (_, at) =>
         Math.floor(at / (height * width)) * deep + (Math.floor(at / width) % height) * down + (at % width) * across,
     )
-    .filter((_, at) => !taken.has(at));
+    .filter((_, at) => !nonFeatureColumns.has(at));
   const outputs = labels.flatMap((array) =>
     (array.shape[1] ?? 1) === 1
       ? [array]
@@ -187,7 +187,7 @@ function placed(part: ArrayPart, options: OwnOptions): Part {
   );
   const text = options.predict === 'numbers' ? outputs.find(({ type }) => type === 'text') : undefined;
   if (text !== undefined) throw new DatasetRefused(text.place, 'it holds texts, and training.predict is numbers');
-  return { ...part, shape: { channels, height, width: width - taken.size }, offsets, outputs };
+  return { ...part, shape: { channels, height, width: width - nonFeatureColumns.size }, offsets, outputs };
 }
 
 function requireAlike(first: Part, part: Part, options: OwnOptions): void {

@@ -120,7 +120,7 @@ export type StoredValues = Pick<StoredArray, 'type' | 'numberAt' | 'textAt'>;
 export function storedNumbers(
   data: Uint8Array,
   { name, bytes, read }: NumberType,
-  littleEndian: boolean,
+  { littleEndian }: { readonly littleEndian: boolean },
 ): StoredValues {
   const view = viewOf(data);
   return {

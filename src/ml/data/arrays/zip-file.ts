@@ -27,10 +27,10 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
   const u32 = (at: number): number => view.getUint32(at, true);
   const is = (record: keyof typeof signatures, at: number): boolean =>
     at >= 0 && at + fixedBytes[record] <= bytes.length && u32(at) === signatures[record];
-  const damaged = (): DatasetRefused =>
+  const damageError = (): DatasetRefused =>
     new DatasetRefused(name, 'the archive is cut short or damaged: save or copy it again');
   let end = bytes.length - fixedBytes.end;
-  for (const earliest = end - lengthMax; !is('end', end); end -= 1) if (end <= earliest) throw damaged();
+  for (const earliest = end - lengthMax; !is('end', end); end -= 1) if (end <= earliest) throw damageError();
   const unpack = (member: string, entry: number): Uint8Array => {
     const method = u16(entry + 10);
     const header = u32(entry + 42);
@@ -55,7 +55,7 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
   };
   const members = new Map<string, () => Uint8Array>();
   for (let left = u16(end + 10), at = u32(end + 16); left > 0; left -= 1) {
-    if (!is('entry', at)) throw damaged();
+    if (!is('entry', at)) throw damageError();
     const entry = at;
     const nameAt = at + fixedBytes.entry;
     const written = bytes.subarray(nameAt, nameAt + u16(entry + 28));
@@ -64,7 +64,7 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
     const again = is('member', header)
       ? bytes.subarray(header + fixedBytes.member).subarray(0, u16(header + 26))
       : undefined;
-    if (again === undefined || !equalBytes(written, again)) throw damaged();
+    if (again === undefined || !equalBytes(written, again)) throw damageError();
     const member = new TextDecoder().decode(written);
     members.set(member, () => unpack(member, entry));
     at = nameAt + u16(entry + 28) + u16(entry + 30) + u16(entry + 32);

@@ -41,7 +41,7 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
   }
   const notes: string[] = [];
   const byClient = options.given === 'files';
-  const [train, test] = splitFolders(folders[0]!, folders[1], byClient, notes);
+  const { train, test } = splitFolders(folders[0]!, folders[1], byClient, notes);
   const trained = imagesIn(train, byClient, options, notes);
   const known = new Set(trained.map(({ label }) => label));
   const isTestByClient = byClient && test?.entries.some((entry) => known.has(foldersOf(entry)[1] ?? '')) === true;

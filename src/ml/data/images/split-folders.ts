@@ -65,7 +65,7 @@ export function splitFolders(
   testData: ImageFolder | undefined,
   byClient: boolean,
   notes: string[],
-): [ImageFolder, ImageFolder | undefined] {
+): { readonly train: ImageFolder; readonly test: ImageFolder | undefined } {
   const root = skipWrappers(dataFolder, byClient);
   const top = findTrainingFolder(root);
   const train = top === undefined ? root : skipWrappers(subfolderOf(root, top), byClient);
@@ -76,14 +76,14 @@ export function splitFolders(
     .filter((folder) => topFoldersOf(folder).length > 0);
   const fitting = labelled.find((folder) => byClient || topFoldersOf(folder).some((name) => classes.includes(name)));
   const test = testData === undefined ? (fitting ?? labelled[0]) : skipWrappers(testData, byClient, classes);
-  if (train === dataFolder) return [train, test];
+  if (train === dataFolder) return { train, test };
   if (classes.length === 0) {
     throw new DatasetRefused(dataFolder.path, 'its training images need one folder per class, as in train/cat/1.png');
   }
   notes.push(`${train.path} is for training, and ${test?.path ?? 'a fifth of it'} for testing.`);
   const unused = otherFolders.filter((name) => !`${test?.path}/`.startsWith(`${root.path}/${name}/`));
   if (unused.length > 0) notes.push(`Folders that are left out: ${fewOf(unused)}.`);
-  return [train, test];
+  return { train, test };
 }
 
 /** Refuses splits that would be learned as classes, such as `train` and `test` inside the folder of each client. */

@@ -73,7 +73,7 @@ const speaksOfConsent = (cell: string): boolean =>
   refusalClue.test(cell) && (readRefusal(cell) !== undefined || statesConsent(cell));
 /** Whether a column's header connects it with a consent or with its dates. */
 export const isNamedForConsent = (head: ColumnHead): boolean =>
-  meaningOf(head) !== undefined || datesOf(head, true).length > 0;
+  meaningOf(head) !== undefined || datesOf(head, { hasConsents: true }).length > 0;
 
 /** Whether the search for persons or for consent will read the column of this name, whatever its cells are. */
 export const isNamedForScreening = (name: string): boolean => isNamedForPersons(name) || isNamedForConsent({ name });

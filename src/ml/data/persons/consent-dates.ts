@@ -40,7 +40,10 @@ const namesDetail = (words: readonly string[]): boolean =>
  * What the dates of a column may be, if it has any. Under a name such as `consent_review` they may be either. A name
  * such as `renewal_due` counts only in a table that `hasConsents`.
  */
-export function datesOf(column: DatedHead, hasConsents: boolean): readonly DateFinding['dates'][] {
+export function datesOf(
+  column: DatedHead,
+  { hasConsents }: { readonly hasConsents: boolean },
+): readonly DateFinding['dates'][] {
   const { holds, match } = meaningOf(column) ?? {};
   const isDeclared = column.declared !== undefined;
   const isOfOtherUse = holds === undefined ? namesOtherUse(column.name) : match === 'otherUse';

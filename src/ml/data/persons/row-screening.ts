@@ -160,7 +160,7 @@ function judgeAllDates(
     answers.some(({ weight, isOfSingleCells }) => weight === 'certain' && isOfSingleCells !== true) ||
     columns.some(isNamedForConsent);
   return columns.flatMap((column) =>
-    datesOf(column, hasConsents).map((dates) => {
+    datesOf(column, { hasConsents }).map((dates) => {
       if (at === undefined && hasDates(column)) throw new ConsentDateMissing(file);
       return judgeDates(column, dates, { persons, isPrivate, at: at ?? '' });
     }),

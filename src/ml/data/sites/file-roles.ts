@@ -46,8 +46,8 @@ export function testFilesAmong(paths: readonly string[]): (path: string) => bool
 /** Names files briefly: those of one inner folder, and those of partitions, are counted. */
 export function filesInWords(paths: readonly string[]): string {
   const groups = Map.groupBy(paths, (path) => path.replace(/\/.*/su, '/'));
-  const shortened = (path: string): string => path.replace(/(=[^/]*\/)[^/]*$/u, '$1');
-  const names = [...groups].map(([top, members]) => (members.length === 1 ? shortened(members[0]!) : top));
+  const shortenPath = (path: string): string => path.replace(/(=[^/]*\/)[^/]*$/u, '$1');
+  const names = [...groups].map(([top, members]) => (members.length === 1 ? shortenPath(members[0]!) : top));
   return names.some((name) => name.endsWith('/'))
     ? `${counted(paths.length, 'file')} in ${fewOf(names)}`
     : fewOf(names);

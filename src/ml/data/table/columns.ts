@@ -49,7 +49,10 @@ export function columnsNamed(
 }
 
 /** The codes that mean a missing value. In a text column "-" is one of them, unless the column also contains "+". */
-export function gapsOf(texts: ColumnTexts | undefined, isNumeric: boolean): ReadonlySet<number> {
+export function gapsOf(
+  texts: ColumnTexts | undefined,
+  { isNumeric }: { readonly isNumeric: boolean },
+): ReadonlySet<number> {
   const gaps = new Set([missing]);
   if (texts?.isTyped === true) return gaps;
   texts?.texts.forEach((text, index) => {
@@ -121,7 +124,7 @@ function readingOf(cells: TableCells, at: number, asked: boolean): Omit<Feature,
   const texts = cells.texts[at];
   const column = cells.columns[at]!;
   const numbers = cells.numbers[at]!;
-  const gaps = gapsOf(texts, true);
+  const gaps = gapsOf(texts, { isNumeric: true });
   const words = [...(texts?.texts.keys() ?? [])].filter((index) => !gaps.has(index + 1));
   const inWords = words.reduce((sum, index) => sum + texts!.counts[index]!, texts?.others ?? 0);
   if (numbers + inWords === 0) return 'it is empty';
@@ -173,7 +176,7 @@ function mixedColumn(cells: TableCells, at: number, text: number): DatasetRefuse
 }
 
 function textsOf(cells: TableCells, at: number, texts: ColumnTexts): Omit<Feature, 'slot'> | string {
-  const gaps = gapsOf(texts, false);
+  const gaps = gapsOf(texts, { isNumeric: false });
   const codes = [...texts.texts.keys()].map((index) => index + 1).filter((code) => !gaps.has(code));
   const filled = cells.rows - texts.missing;
   if (texts.others > 0 || codes.length > categoriesMax) {

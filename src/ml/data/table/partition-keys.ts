@@ -12,7 +12,7 @@ export const isPartitionFolder = (name: string): boolean => name.indexOf('=') > 
 export const isPartFile = (path: string): boolean => /(?:^|\/)part[-.]\d[^/]*$/u.test(path);
 
 /** Spark escapes only some characters, so a "%" that begins no valid escape stands for itself. */
-function unescaped(text: string): string {
+function decodeEscapes(text: string): string {
   return text.replaceAll(/(?:%[\da-f]{2})+/giu, (escapes) => {
     try {
       return decodeURIComponent(escapes);
@@ -29,7 +29,7 @@ export function partitionKeysOf(path: string): PartitionKeys {
     folders.map((folder) => {
       const at = folder.indexOf('=');
       const value = folder.slice(at + 1);
-      return [unescaped(folder.slice(0, at)), value === gapMark ? null : unescaped(value)];
+      return [decodeEscapes(folder.slice(0, at)), value === gapMark ? null : decodeEscapes(value)];
     }),
   );
 }

@@ -61,7 +61,7 @@ export function* rowsOf(
 ): Generator<Row> {
   let line = firstLine;
   let rest = '';
-  const read = function* (text: string, isWhole: boolean): Generator<Row> {
+  const read = function* (text: string, { isWhole }: { readonly isWhole: boolean }): Generator<Row> {
     const { data, errors, meta } = parse(text, separator, isWhole);
     const wrong = errors.find(({ row = 0 }) => row < data.length || errors.length > problemsMax);
     const hasQuotes = text.includes('"');
@@ -79,7 +79,7 @@ export function* rowsOf(
   // An unfinished row is parsed again with each part, so the parts grow with it.
   for (const part of cutIntoParts(pieces, () => Math.max(partCharacters, rest.length))) {
     const text = rest + part;
-    yield* read(keepsSpaces && separator !== 'spaces' ? text : singleSpaced(text, separator), false);
+    yield* read(keepsSpaces && separator !== 'spaces' ? text : singleSpaced(text, separator), { isWhole: false });
     if (rest.length > rowCharactersMax) {
       throw new DatasetRefused(
         `${name}:${line}`,
@@ -88,7 +88,7 @@ export function* rowsOf(
     }
   }
   const last = separator === 'spaces' ? rest.trimEnd() : rest;
-  if (last !== '') yield* read(last, true);
+  if (last !== '') yield* read(last, { isWhole: true });
 }
 
 /** Whether some fields hold only spaces. */

@@ -8,7 +8,7 @@ const meanRatioMax = 1.5;
 /** Fewer values show only a shift of many deviations. */
 const valuesMin = 10;
 
-const rounded = (value: number): number => Number(value.toPrecision(3));
+const roundToThreeDigits = (value: number): number => Number(value.toPrecision(3));
 
 export interface ColumnScale {
   readonly mean: number;
@@ -118,13 +118,13 @@ export function findOtherUnit(values: Float64Array, scale: ColumnScale): number 
 
   const median = numbers[Math.floor(numbers.length / 2)]!;
   const areMostFar = 2 * numbers.reduce((count, value) => count + Number(isFarFrom(scale, value)), 0) > numbers.length;
-  if (areMostFar) return rounded(median);
+  if (areMostFar) return roundToThreeDigits(median);
   if (numbers.length < valuesMin) return undefined;
 
   const { mean, deviation } = scaleOf(numbers);
   const own = { mean, deviation: deviation / keptDeviationShare };
   const hasManyValues = numbers.length >= smallFactorValuesMin;
-  return isMultiplied(own, scale, { hasManyValues }) ? rounded(median) : undefined;
+  return isMultiplied(own, scale, { hasManyValues }) ? roundToThreeDigits(median) : undefined;
 }
 
 /** A column without a declared scale has the mean 0 and the deviation 1, and a constant one the deviation 0. */
@@ -141,4 +141,4 @@ export function hasOtherUnit(own: ColumnScale, scale: ColumnScale): boolean {
 
 /** As in "the mean 1.2 and the deviation 0.4". */
 export const describeScale = ({ mean, deviation }: ColumnScale): string =>
-  `the mean ${rounded(mean)} and the deviation ${rounded(deviation)}`;
+  `the mean ${roundToThreeDigits(mean)} and the deviation ${roundToThreeDigits(deviation)}`;

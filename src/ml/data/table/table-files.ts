@@ -75,9 +75,11 @@ function findProseColumns(fileName: string, { columns }: Layout, options: TableO
 /** Finds the columns that the options name. */
 function columnUsesOf(fileName: string, layout: Layout, options: TableOptions): ColumnUses {
   const furtherLabels = [options.label ?? []].flat().slice(1);
-  const named = (names: readonly string[] | undefined): number[] => [...columnsNamed(fileName, layout.columns, names)];
-  const outputs = options.predict === 'text' ? [] : [...new Set([layout.label, ...named(furtherLabels)])];
-  const clients = named([options.partitionBy ?? []].flat());
+  const findColumns = (names: readonly string[] | undefined): number[] => [
+    ...columnsNamed(fileName, layout.columns, names),
+  ];
+  const outputs = options.predict === 'text' ? [] : [...new Set([layout.label, ...findColumns(furtherLabels)])];
+  const clients = findColumns([options.partitionBy ?? []].flat());
   const [client] = clients;
   if (options.predict === 'numbers' && outputs.some((column) => column === client)) {
     throw new DatasetRefused(
@@ -86,9 +88,9 @@ function columnUsesOf(fileName: string, layout: Layout, options: TableOptions): 
     );
   }
   const prose = findProseColumns(fileName, layout, options, outputs);
-  const unused = prose.length === 0 ? named(options.ignore) : [...layout.columns.keys()];
+  const unused = prose.length === 0 ? findColumns(options.ignore) : [...layout.columns.keys()];
   const ignored = unused.filter((column) => ![...outputs, ...prose, client].includes(column));
-  const verbatim = named(options.verbatim);
+  const verbatim = findColumns(options.verbatim);
   const known = new Map(options.modelColumns);
   const spellings = layout.columns.map((column, at): Spelling | undefined => {
     if (prose.includes(at) && at !== client) return markProse;
@@ -97,7 +99,7 @@ function columnUsesOf(fileName: string, layout: Layout, options: TableOptions): 
     return model !== undefined && hasVerbatimCategories(model) ? makeSpellingMatcher(model) : undefined;
   });
   const spelled = [...spellings.keys()].filter((at) => spellings[at] !== undefined);
-  const texts = [...(options.predict === 'numbers' ? [] : outputs), ...clients, ...named(options.categories)];
+  const texts = [...(options.predict === 'numbers' ? [] : outputs), ...clients, ...findColumns(options.categories)];
   return { outputs, client, prose, ignored, texts: [...texts, ...spelled], spellings };
 }
 
@@ -143,22 +145,22 @@ function typedUseOf(
   const asNumbers: TypedUse = { readerOf: (column) => numberReader(column, unit?.ticksPerSecond), unit };
   const hasNames = model !== undefined && model.texts.length > 0;
   const asCategories: TypedUse = { readerOf: (column) => categoryReader(column, hasNames ? model : undefined) };
-  const skipped = (unused: string): TypedUse => ({ readerOf: () => noCell, unused });
+  const skipColumn = (unused: string): TypedUse => ({ readerOf: () => noCell, unused });
 
-  if (uses.ignored.includes(at)) return skipped('as asked');
+  if (uses.ignored.includes(at)) return skipColumn('as asked');
   if (uses.spellings[at] === markProse) {
     return { readerOf: (column) => (row) => markProse(visibleText(String(column.cellAt(row) ?? ''))) };
   }
   if (uses.texts.includes(at)) return asCategories;
   if (uses.outputs.includes(at)) return asNumbers;
   const whyUnused = parts.find((column) => column.whyUnused !== undefined)?.whyUnused;
-  if (whyUnused !== undefined) return skipped(whyUnused);
+  if (whyUnused !== undefined) return skipColumn(whyUnused);
   if (model !== undefined && !hasNames) return asNumbers;
   if (model === undefined && parts.some((column) => column.isIndex === true)) {
-    return skipped('it is the index of the DataFrame');
+    return skipColumn('it is the index of the DataFrame');
   }
   if (hasNames && parts.some(({ period }) => period !== undefined)) return asCategories;
-  if (has('time')) return skipped('it holds dates or times');
+  if (has('time')) return skipColumn('it holds dates or times');
   const hasTexts = parts.some(({ type, isMostlyNumbers }) => type === 'category' && (hasNames || !isMostlyNumbers));
   return (hasTexts || has('truth')) && options.features !== 'tokens' ? asCategories : asNumbers;
 }

@@ -30,7 +30,7 @@ const beginsWith = (bytes: Uint8Array, head: readonly number[]): boolean =>
 /** Opens the text of a file. Throws `DatasetRefused` for what is not text, or has a byte that does not fit the rest. */
 export function openText(file: NamedFile & CodePageClues, gunzip: (bytes: Uint8Array) => Uint8Array): TableText {
   const packed = beginsWith(file.bytes, [0x1f, 0x8b]); // RFC 1952 §2.3.1
-  const bytes = packed ? unpacked(file, gunzip) : file.bytes;
+  const bytes = packed ? unpackFile(file, gunzip) : file.bytes;
   const known = foreign.find(([head]) => beginsWith(bytes, head));
   if (known !== undefined) throw new DatasetRefused(file.name, known[1]);
   const { encoding, pieces, problem } = decodeText(bytes, () => guessCodePage(bytes, file));
@@ -50,7 +50,7 @@ export function* joinLines(lines: Iterable<string>): Generator<string> {
   yield piece;
 }
 
-function unpacked({ name, bytes }: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Array): Uint8Array {
+function unpackFile({ name, bytes }: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Array): Uint8Array {
   try {
     return gunzip(bytes);
   } catch {

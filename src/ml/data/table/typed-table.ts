@@ -137,7 +137,7 @@ export function unpackTable({ name, bytes }: NamedFile): TypedTable {
     try {
       return Schema.decodeUnknownSync(schema)(parsedJson(bytes.subarray(from, from + length)));
     } catch {
-      throw damaged(name);
+      throw damageError(name);
     }
   };
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -159,11 +159,12 @@ export function unpackTable({ name, bytes }: NamedFile): TypedTable {
     };
     return { ...named, cellAt };
   });
-  if (end !== bytes.length || columns.length === 0) throw damaged(name);
+  if (end !== bytes.length || columns.length === 0) throw damageError(name);
   return { rows, columns };
 }
 
-const damaged = (name: string): DatasetRefused => new DatasetRefused(name, 'this stored copy of a table is damaged');
+const damageError = (name: string): DatasetRefused =>
+  new DatasetRefused(name, 'this stored copy of a table is damaged');
 
 /** A cell as the name of a category. A time is written as in ISO 8601. */
 export function textOfCell(cell: number | string, { type, period }: ColumnMeaning): string {

@@ -124,7 +124,7 @@ export class Keys {
       const secret = this.adopt(handleOf('Private', ...drawKey(given.slice(0, count))));
       const open = this.adopt(handleOf('Public', secret));
       const rest = given.slice(count);
-      if (!isWeb) return [encoded(open, rest.slice(0, 2)), encoded(secret, rest.slice(2))];
+      if (!isWeb) return [encodeKey(open, rest.slice(0, 2)), encodeKey(secret, rest.slice(2))];
       const [algorithm, publicUsages, privateUsages, extractable] = rest;
       return {
         publicKey: new this.#WebKey!(open, algorithm, publicUsages, true),
@@ -136,7 +136,7 @@ export class Keys {
 
 const noEncoding = Array.from({ length: 6 });
 
-function encoded(handle: KeyHandle, encoding: readonly unknown[]): unknown {
+function encodeKey(handle: KeyHandle, encoding: readonly unknown[]): unknown {
   const [format, type] = encoding;
   const isCurve = handle.getAsymmetricKeyType() === 'ec';
   if (format === undefined) return handle;

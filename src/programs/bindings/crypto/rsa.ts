@@ -6,7 +6,7 @@ const digestOf = (hash: string, ...parts: Uint8Array[]): Buffer =>
   createHash(hash).update(Buffer.concat(parts)).digest();
 
 /** XORs `bytes` with the mask that MGF1 (§B.2.1) derives from `seed`. */
-function masked(bytes: Uint8Array, seed: Uint8Array, hash: string): Uint8Array {
+function applyMask(bytes: Uint8Array, seed: Uint8Array, hash: string): Uint8Array {
   const blocks: Buffer[] = [];
   while (blocks.length * (blocks[0]?.length ?? 0) < bytes.length) {
     blocks.push(digestOf(hash, seed, bytesOf(BigInt(blocks.length), 4)));
@@ -44,7 +44,7 @@ export function pssBlock(draw: Draw, digest: Uint8Array, { hash, modulusBits, sa
   const room = length - digest.length - 2;
   const salt = draw(saltBytes === -1 ? digest.length : saltBytes < 0 ? room : saltBytes);
   const seal = digestOf(hash, new Uint8Array(8), digest, salt);
-  const data = masked(Buffer.concat([new Uint8Array(room - salt.length), Uint8Array.of(1), salt]), seal, hash);
+  const data = applyMask(Buffer.concat([new Uint8Array(room - salt.length), Uint8Array.of(1), salt]), seal, hash);
   data[0]! &= 0xff >> (8 * length - modulusBits + 1);
   return Buffer.concat([new Uint8Array(Math.ceil(modulusBits / 8) - length), data, seal, Uint8Array.of(0xbc)]);
 }
@@ -60,8 +60,8 @@ export function oaepBlock(draw: Draw, message: Uint8Array, length: number, setti
   const label = digestOf(settings.hash, settings.label);
   const zeros = new Uint8Array(length - message.length - 2 * label.length - 2);
   const seed = draw(label.length);
-  const data = masked(Buffer.concat([label, zeros, Uint8Array.of(1), message]), seed, settings.maskHash);
-  return Buffer.concat([Uint8Array.of(0), masked(seed, data, settings.maskHash), data]);
+  const data = applyMask(Buffer.concat([label, zeros, Uint8Array.of(1), message]), seed, settings.maskHash);
+  return Buffer.concat([Uint8Array.of(0), applyMask(seed, data, settings.maskHash), data]);
 }
 
 /** EME-PKCS1-v1_5 (§7.2.1). */

@@ -50,7 +50,10 @@ interface SyntheticRecord {
   setExport(name: string, value: unknown): void;
 }
 
-/** The names of such a module's exports, and that function. */
+/**
+ * A module without source text, as Node makes one for an import of CommonJS or JSON: the names of its exports, and the
+ * function that sets them. They are in the order in which Node's constructor of module records takes them.
+ */
 export type SyntheticModule = readonly [names: readonly string[], evaluate: (this: SyntheticRecord) => void];
 
 /** Node gives this export to every module that its loader of CommonJS evaluates. */
@@ -67,14 +70,19 @@ export function widenExports(runtime: Runtime, url: string, original: SyntheticM
   const isCompiled = typeScriptPattern.test(path);
   const wanted = isJson ? listJsonKeys(readText(runtime, path)) : (lenient.importedNames[path] ?? []);
   const added = wanted.filter((name) => !names.includes(name));
+  // Plain CommonJS stays as it is if Node has detected every name that is imported from it.
   if (!isJson && !isCompiled && added.length === 0) return original;
+  // The export `module.exports` stays only on a module that was written as CommonJS.
   const kept = isJson || isCompiled ? names.filter((name) => name !== wholeName) : names;
 
   function evaluateWidened(this: SyntheticRecord): void {
+    // Node's own function sets the exports that it knows. Collect them, to read the added names from the whole.
     const values = new Map<string, unknown>();
     evaluate.call({ setExport: (name, value) => values.set(name, value) });
 
     const whole = values.get(wholeName) as Record<string, unknown> | undefined;
+    // A compiler marks an ES module that it has turned into CommonJS with `__esModule`. The default export of such a
+    // module is its field `default`, whereas Node would give the whole object.
     const compiledDefault = whole?.['__esModule'] && 'default' in whole ? whole['default'] : whole;
     if (isCompiled) values.set('default', compiledDefault);
     for (const name of kept) this.setExport(name, values.get(name));

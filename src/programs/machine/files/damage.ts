@@ -32,7 +32,11 @@ function guardsOf(change: Change, { reorder }: Harm): number[] {
 }
 
 /** The changes that no fsync has made safe, in lists that each reach the disk in order. The names have the key 0. */
-function unsyncedOf(changes: readonly Change[], harm: Harm, believesLies: boolean): Map<number, Change[]> {
+function unsyncedOf(
+  changes: readonly Change[],
+  harm: Harm,
+  { believesLies }: { readonly believesLies: boolean },
+): Map<number, Change[]> {
   const syncedUpTo = new Map<number, number>();
   for (const [index, change] of changes.entries()) {
     if (change.type !== 'sync' || (change.lie !== '' && !believesLies)) continue;
@@ -108,7 +112,7 @@ function lossesIn(tree: Tree, changes: readonly Change[], remains: Remains): str
 function liesIn(changes: readonly Change[], harm: Harm, remains: Remains): string[] {
   const lies = new Set(changes.flatMap((change) => (change.type === 'sync' && change.lie !== '' ? [change.lie] : [])));
   if (lies.size === 0) return [];
-  const unsynced = new Set([...unsyncedOf(changes, harm, true).values()].flat());
+  const unsynced = new Set([...unsyncedOf(changes, harm, { believesLies: true }).values()].flat());
   return [...remains.keys()].every((change) => unsynced.has(change)) ? [] : [...lies];
 }
 
@@ -116,7 +120,7 @@ export const fileDamage: FileDamage = {
   losePower(records, { seed, atUs, ...harm }) {
     const log = new ChangeLog(records);
     const changes = log.takeUnsafe(atUs);
-    const lists = [...unsyncedOf(changes, harm, false).values()];
+    const lists = [...unsyncedOf(changes, harm, { believesLies: false }).values()];
     const [remains, tears] = remainsOf(lists, harm, new RandomStream(seed));
     const losses = remains.size === 0 ? [] : lossesIn(log.tree(), changes, remains);
     for (const change of changes.flatMap((one) => remains.get(one) ?? [one])) log.add(change, atUs);

@@ -35,7 +35,7 @@ function listTasks(
   name: string,
   schema: Schema.Struct<Schema.Struct.Fields>,
   columns: readonly string[],
-  mayBeEmpty: boolean,
+  { mayBeEmpty }: { readonly mayBeEmpty: boolean },
 ): ListTasks {
   const accepts = makeValidator(schema);
   const refusal = (words: string): TaskRefused => new TaskRefused(`a list of ${name} workers ${words}`);
@@ -83,6 +83,12 @@ function listTasks(
   };
 }
 
-export const countedLists = listTasks('counted', CountedUpdateSchema, ['worker', 'digest', 'samples'], false);
-export const admittedLists = listTasks('admitted', AdmittedWorkerSchema, ['worker', 'among', 'removed'], true);
-export const selectedLists = listTasks('selected', Schema.Struct({ worker: NodeIdSchema }), ['worker'], false);
+export const countedLists = listTasks('counted', CountedUpdateSchema, ['worker', 'digest', 'samples'], {
+  mayBeEmpty: false,
+});
+export const admittedLists = listTasks('admitted', AdmittedWorkerSchema, ['worker', 'among', 'removed'], {
+  mayBeEmpty: true,
+});
+export const selectedLists = listTasks('selected', Schema.Struct({ worker: NodeIdSchema }), ['worker'], {
+  mayBeEmpty: false,
+});

@@ -1,9 +1,11 @@
 /**
  * Attackers that lie about their rows (`rowsFactor` under `wrap`).
  *
- * A committee that deals the data knows each share, and counts no update for more. A committee of real sites cannot know
- * their rows. Dealt data stand in for those of sites, so the committee takes the word of these attackers, as it would take
- * that of a site. A deployed committee has no such list, and goes on counting only what it has dealt.
+ * An update is weighted by the number of rows that its worker claims. When the aggregators have dealt out the data
+ * themselves, they know each worker's share and cap its claim at that, so a lie would have no effect. Real sites bring
+ * their own data, and their claims cannot be checked in this way. To let a scenario with dealt data show the attack as
+ * it would hit sites, the aggregators get a list of these attackers, and believe their claims up to `rowsMax`. Deployed
+ * aggregators have no such list, and keep the cap for every worker.
  */
 import type { PrepareInput } from '../../../authoring/protocols/define.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -16,14 +18,19 @@ export interface RowClaimOptions {
   readonly rowClaims?: { readonly workers: readonly NodeId[]; readonly rowsMax: number };
 }
 
-/** The mean adds whole numbers, so all updates together must stay below `mergedSamplesMax` units. The other rules have no such limit. */
+/**
+ * Lists the attackers, with the most rows that each may claim. The mean adds whole numbers, so all updates together
+ * must stay below `mergedSamplesMax` units of `samplesUnit` rows. The other rules have no such limit.
+ */
 export function prepareRowClaims(
   { rule, samplesUnit = 1 }: { readonly rule: AggregationRule; readonly samplesUnit?: number },
   dealtRows: number,
   { rowClaimers = [] }: PrepareInput,
 ): RowClaimOptions {
   if (rowClaimers.length === 0) return {};
-  const rowsMaxUnderMean = Math.floor((mergedSamplesMax * samplesUnit - 1 - dealtRows) / rowClaimers.length);
+  const mergedRowsMax = mergedSamplesMax * samplesUnit - 1;
+  // The attackers share equally what the dealt rows leave of that limit.
+  const rowsMaxUnderMean = Math.floor((mergedRowsMax - dealtRows) / rowClaimers.length);
   return { rowClaims: { workers: rowClaimers, rowsMax: rule.name === 'mean' ? rowsMaxUnderMean : claimedRowsMax } };
 }
 

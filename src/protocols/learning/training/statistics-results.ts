@@ -192,7 +192,7 @@ function summarizeScores(
   const auc = areas.length === 0 ? null : areas.reduce((sum, area) => sum + area, 0) / areas.length;
   if (model.isNoised) {
     const errors = sides.flatMap((side) => (side.auc === null ? [] : [errorOfTies(side.inside, side.outside)]));
-    const note = `Scores within 1 in log-odds may count as equal, which can move an AUC by up to ${shown(Math.max(0, ...errors), 2)}.`;
+    const note = `Scores within 1 in log-odds may count as equal, which can move an AUC by up to ${roundFigure(Math.max(0, ...errors), 2)}.`;
     return { auc, classes, notes: [note] };
   }
 
@@ -229,7 +229,7 @@ export function computeStatistics(
 
 // From the document to words.
 
-const shown = (figure: number | null, digits: number = 6): number | null =>
+const roundFigure = (figure: number | null, digits: number = 6): number | null =>
   figure === null ? null : Number(figure.toPrecision(digits));
 
 const blocks = '▁▂▃▄▅▆▇█';
@@ -238,7 +238,7 @@ function sparkline({ edges, counts, below, above }: Histogram): string {
   const most = counts.reduce((largest, count) => Math.max(largest, count), 1);
   const bars = counts.map((count) => (count === 0 ? ' ' : blocks[Math.ceil((blocks.length * count) / most) - 1]));
   const tails = [below > 0 ? `, ${below} below` : '', above > 0 ? `, ${above} above` : ''];
-  return `${shown(edges[0] ?? null, 12)} ${bars.join('')} ${shown(edges.at(-1) ?? null, 12)}${tails.join('')}`;
+  return `${roundFigure(edges[0] ?? null, 12)} ${bars.join('')} ${roundFigure(edges.at(-1) ?? null, 12)}${tails.join('')}`;
 }
 
 function categoryCounts({ categories, other }: Categories): [string, number][] {
@@ -253,7 +253,7 @@ function rowOf(column: Numbers | Categories): TableCell[] {
     return [name, count, gaps, null, null, counts.join(', ')];
   }
   const { mean, deviation, histogram } = column;
-  return [name, count, gaps, shown(mean), shown(deviation), histogram && sparkline(histogram)];
+  return [name, count, gaps, roundFigure(mean), roundFigure(deviation), histogram && sparkline(histogram)];
 }
 
 /** YAML would read some plain words as other values. */
@@ -266,7 +266,7 @@ function scaleOf(mean: number, deviation: number | null): string {
 
   const exponentOf = (figure: number): number => Number(figure.toExponential().split('e')[1]);
   const digits = 3 + exponentOf(mean) - exponentOf(deviation);
-  return `mean: ${digits < 1 ? 0 : shown(mean, Math.min(17, digits))}, deviation: ${shown(deviation, 3)}`;
+  return `mean: ${digits < 1 ? 0 : roundFigure(mean, Math.min(17, digits))}, deviation: ${roundFigure(deviation, 3)}`;
 }
 
 function declarationOf(column: Numbers | Categories): string {
@@ -311,7 +311,7 @@ function chartOf(column: Numbers | Categories): Chart {
 }
 
 const areaOf = ({ auc, deviation }: ScoredClass): TableCell =>
-  deviation === undefined ? shown(auc, 4) : `${shown(auc, 3)} ± ${shown(deviation, 2)}`;
+  deviation === undefined ? roundFigure(auc, 4) : `${roundFigure(auc, 3)} ± ${roundFigure(deviation, 2)}`;
 
 function curveOf(scored: ScoredClass): Chart {
   const { name, roc } = scored;
@@ -326,7 +326,7 @@ function curveOf(scored: ScoredClass): Chart {
 
 function noiseNotes({ noise }: Statistics): string[] {
   if (noise === null) return [];
-  const spread = `each count has a deviation of ${shown(noise.deviation, 3)}`;
+  const spread = `each count has a deviation of ${roundFigure(noise.deviation, 3)}`;
   return [
     `These figures are noisy, for ε ≤ ${noise.epsilon} at δ = ${noise.delta} for one person: ${spread}.`,
     'At a site whose policy names no person, that holds only for one row.',
@@ -343,7 +343,7 @@ function describeStatistics(statistics: Statistics): StatisticsSection {
   }
 
   const rows = classes.map((one) => [one.name, one.positives, one.negatives, areaOf(one)]);
-  const mean = classes.length > 1 ? [['(mean)', null, null, shown(auc, 4)]] : [];
+  const mean = classes.length > 1 ? [['(mean)', null, null, roundFigure(auc, 4)]] : [];
   const table: Table = { columns: ['class', 'positives', 'negatives', 'AUC'], rows: [...rows, ...mean] };
   return { title: `AUC on the held-out rows of ${sites}`, table, notes, block: [], charts: classes.map(curveOf) };
 }

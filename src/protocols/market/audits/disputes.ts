@@ -223,7 +223,9 @@ function upholdDefender(books: Books, job: Disputed, by: Decider): void {
   books.pay(defender, 'defence', earned, job.id);
   draft.addTo('treasury', minus(spent, earned));
   // The sponsor reads a delivered result from the state.
-  advanceReview(books, resolve(books, isDelivery ? job : withoutWitness(books, job), defender, by, spent), false);
+  advanceReview(books, resolve(books, isDelivery ? job : withoutWitness(books, job), defender, by, spent), {
+    isOverdue: false,
+  });
 }
 
 function refuteDefender(books: Books, job: Disputed, by: Decider): void {

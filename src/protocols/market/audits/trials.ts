@@ -136,6 +136,6 @@ export const revealHidden: Handler<'reveal'> = (books, from, call) => {
   const shownCheckpoints = publishedCheckpoints(books.job(job.id)!.lease!);
   if (firstDifference(shownCheckpoints, publishedCheckpoints(job.lease)) !== plant) return 'wrongPlant';
   books.draft.emit('trial-ended', { job: job.id, lease: call.lease, root: hidden.root, plant });
-  advanceReview(books, withRootsCompared(books, beginReview(books, job), hidden.root), false);
+  advanceReview(books, withRootsCompared(books, beginReview(books, job), hidden.root), { isOverdue: false });
   return undefined;
 };

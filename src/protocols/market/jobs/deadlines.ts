@@ -18,7 +18,7 @@ function endReview(books: Books, job: Leased): void {
   advanceReview(
     books,
     silent.reduce((before, account) => withFinding(books, before, account, 'silent'), job),
-    true,
+    { isOverdue: true },
   );
 }
 

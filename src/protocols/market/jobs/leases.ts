@@ -96,7 +96,7 @@ export const hasOpenSeat = ({ seats }: Lease, account: string): boolean =>
  * Ends the review if all seats have a finding, and the sponsor has approved or `isOverdue`. An auditor that has lost
  * its dispute counts for the worker. A panel without a majority for the worker is followed by the next one.
  */
-export function advanceReview(books: Books, job: Leased, isOverdue: boolean): void {
+export function advanceReview(books: Books, job: Leased, { isOverdue }: { readonly isOverdue: boolean }): void {
   const { seats, challenge, review } = job.lease;
   if (auditorsWith(seats, null).length > 0) return void books.putJob(job);
   const mayEnd = isOverdue || review.includes('approved');
@@ -117,7 +117,7 @@ export const attest: Handler<'attest'> = (books, from, call) => {
   // An auditor that has sealed a root had the data. Its `sound` concedes that the root was wrong.
   const dissents = job.lease.seats.some((seat) => seat.account === from && seat.dissents === true);
   if (dissents && call.finding === 'unavailable') return 'notCommitted';
-  advanceReview(books, withFinding(books, job, from, call.finding), false);
+  advanceReview(books, withFinding(books, job, from, call.finding), { isOverdue: false });
   return undefined;
 };
 
@@ -127,6 +127,6 @@ export const approve: Handler<'approve'> = (books, from, call) => {
   if (typeof job === 'string') return job;
   if (from !== job.sponsor) return 'notSponsor';
   if (job.lease.review.includes('approved')) return 'alreadyReviewed';
-  advanceReview(books, withLease(job, { review: [...job.lease.review, 'approved'] }), false);
+  advanceReview(books, withLease(job, { review: [...job.lease.review, 'approved'] }), { isOverdue: false });
   return undefined;
 };

@@ -87,10 +87,10 @@ export const wordsOf = (operand: OperandKind): readonly string[] | undefined =>
   (choices as Partial<Record<OperandKind, readonly string[]>>)[operand];
 
 export function decodeProgram(bytes: Uint8Array): Program | CodeRefusal {
-  const malformed = (message: string): CodeRefusal => ({ trap: 'malformedCode', message });
+  const malformedCodeRefusal = (message: string): CodeRefusal => ({ trap: 'malformedCode', message });
   if (bytes.length > codeBytesMax) return { trap: 'codeTooLarge', message: `it has more than ${codeBytesMax} bytes` };
   if (bytes.length < codeHeaderBytes || !isBytecode(bytes)) {
-    return malformed('it does not begin with "OVM" and a version');
+    return malformedCodeRefusal('it does not begin with "OVM" and a version');
   }
   const version = bytes[magic.length];
   if (version !== bytecodeVersion) {
@@ -102,11 +102,11 @@ export function decodeProgram(bytes: Uint8Array): Program | CodeRefusal {
   const program: Instruction[] = [];
   for (let at = codeHeaderBytes; at < bytes.length;) {
     const instruction = instructionAt(bytes, at);
-    if (typeof instruction === 'string') return malformed(`at byte ${at}, ${instruction}`);
+    if (typeof instruction === 'string') return malformedCodeRefusal(`at byte ${at}, ${instruction}`);
     program.push(instruction);
     at += instructionBytes(instruction);
   }
   if (program.length === 0) return { trap: 'emptyProgram', message: 'it has no instruction' };
   const stray = program.findIndex(({ kind, operand }) => kind.operand === 'target' && operand > program.length);
-  return stray < 0 ? program : malformed(`instruction ${stray} jumps beyond the end`);
+  return stray < 0 ? program : malformedCodeRefusal(`instruction ${stray} jumps beyond the end`);
 }

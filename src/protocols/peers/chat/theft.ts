@@ -15,7 +15,7 @@ export type StolenText = Omit<Overheard, 'message'> & {
   readonly text: Uint8Array;
 };
 
-/** The keys as the other end would use them. */
+/** The keys with the sending key in the place of the receiving one, so that they open what the victim has sent. */
 function keysOfOtherEnd(keys: Keys): Keys {
   const { cipher } = keys;
   return {
@@ -26,7 +26,8 @@ function keysOfOtherEnd(keys: Keys): Keys {
 
 /**
  * Tries the keys of every stolen channel on every `ChatText` from or to the victim, and follows each ratchet as far as
- * it leads. Unread texts need no key: they are the private entries of the vault.
+ * it leads. The result omits the texts that the victim has received and not yet read: those lie in the vault as private
+ * entries, where a thief needs no key.
  */
 export function readWithStolen(
   primitives: Primitives,
@@ -39,20 +40,18 @@ export function readWithStolen(
   );
   const read = new Map<string, StolenText>();
   for (const [handle, value] of entries) {
-    const stolen = handle.startsWith(partsPrefix)
-      ? (value as Partial<Extract<Channel, { keys: Keys }>>).keys
-      : undefined;
-    if (stolen !== undefined) {
-      for (let keys of [stolen, keysOfOtherEnd(stolen)]) {
-        for (const { from, to, message } of texts) {
-          const { chat, number, envelope } = message as ChatText;
-          const opened = handle.startsWith(partsPrefix + chat)
-            ? openText(primitives, keys, number, envelope)
-            : undefined;
-          if (opened === undefined) continue;
-          keys = opened.keys;
-          read.set(`${chat} ${from} ${to} ${number}`, { chat, from, to, number, text: opened.text });
-        }
+    // Each entry of a chat has a handle that begins with `partsPrefix` and the chat's id. Only channels have keys.
+    if (!handle.startsWith(partsPrefix)) continue;
+    const stolen = (value as Partial<Extract<Channel, { keys: Keys }>>).keys;
+    if (stolen === undefined) continue;
+    for (let keys of [stolen, keysOfOtherEnd(stolen)]) {
+      for (const { from, to, message } of texts) {
+        const { chat, number, envelope } = message as ChatText;
+        if (!handle.startsWith(partsPrefix + chat)) continue;
+        const opened = openText(primitives, keys, number, envelope);
+        if (opened === undefined) continue;
+        keys = opened.keys;
+        read.set(`${chat} ${from} ${to} ${number}`, { chat, from, to, number, text: opened.text });
       }
     }
   }

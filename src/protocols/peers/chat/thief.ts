@@ -180,7 +180,7 @@ export const chatThief: Thief<State> = {
   },
 };
 
-function occasion(name: string, period: TheftPeriod, read: boolean): Property<null> {
+function occasion(name: string, period: TheftPeriod, { read }: { readonly read: boolean }): Property<null> {
   return {
     name,
     kind: 'sometimes',
@@ -194,7 +194,7 @@ function occasion(name: string, period: TheftPeriod, read: boolean): Property<nu
  * These properties keep `secret` from passing only because the thief had nothing to try, or could read nothing at all.
  */
 export const theftOccasions: readonly Property[] = [
-  occasion('the thief failed to read an earlier message', 'earlier', false),
-  occasion('the thief read a later message', 'later', true),
-  occasion('the thief was locked out after a round trip', 'healed', false),
+  occasion('the thief failed to read an earlier message', 'earlier', { read: false }),
+  occasion('the thief read a later message', 'later', { read: true }),
+  occasion('the thief was locked out after a round trip', 'healed', { read: false }),
 ];

@@ -64,7 +64,7 @@ function answer(
 }
 
 export function noiseHandshaker(pattern: PatternName): Handshaker {
-  function start(vault: ActContext, settings: Settings, initiator: boolean): Handshake {
+  function start(vault: ActContext, settings: Settings, { initiator }: { readonly initiator: boolean }): Handshake {
     const { cipher = 'ChaChaPoly', hash = 'SHA256', prologue = noBytes, peerKey } = settings;
     return startHandshake(
       vault.primitives,
@@ -73,8 +73,9 @@ export function noiseHandshaker(pattern: PatternName): Handshaker {
     );
   }
   return {
-    initiate: (vault, settings) => write(vault, start(vault, settings, true), null, settings.payload),
-    respond: (vault, settings, fields) => answer(vault, start(vault, settings, false), fields, settings.payload),
+    initiate: (vault, settings) => write(vault, start(vault, settings, { initiator: true }), null, settings.payload),
+    respond: (vault, settings, fields) =>
+      answer(vault, start(vault, settings, { initiator: false }), fields, settings.payload),
     proceed: (vault, pending, fields, payload) => answer(vault, pending as Handshake, fields, payload),
   };
 }

@@ -109,25 +109,25 @@ export function sharesByRows(
 
 function mix(input: MixInput, context: TaskContext): Mixed {
   const { model, rule, round, neighbours } = input;
-  const written = (vector: Float32Array): BlobRef => context.write(bytesOfFloats(vector));
+  const writeVector = (vector: Float32Array): BlobRef => context.write(bytesOfFloats(vector));
   const weights = modelOfTerms(model, input.terms, context);
-  const moved = (next: Float32Array): BlobRef => written(settleModel(model, weights, next));
+  const moved = (next: Float32Array): BlobRef => writeVector(settleModel(model, weights, next));
   const own = upToDate(input, input.own, context);
   const others: { readonly node: string; readonly vector: Float32Array }[] = [];
   const copies = neighbours.map((neighbour) => {
     try {
       const vector = upToDate(input, neighbour, context);
       if (neighbour.counts) others.push({ node: neighbour.node, vector });
-      return neighbour.differences.length === 0 ? neighbour.copy : written(vector);
+      return neighbour.differences.length === 0 ? neighbour.copy : writeVector(vector);
     } catch (error) {
       if (error instanceof TaskRefused) return error.message;
       throw error;
     }
   });
-  const result = { own: input.own.differences.length === 0 ? input.own.copy : written(own), copies };
+  const result = { own: input.own.differences.length === 0 ? input.own.copy : writeVector(own), copies };
   const skipped =
     others.length === 0 ? 'no neighbour has sent a recent model' : refusalOf(rule, others.length + 1, 'Byzantine node');
-  if (skipped !== undefined) return { ...result, weights: written(weights), skipped };
+  if (skipped !== undefined) return { ...result, weights: writeVector(weights), skipped };
   if (input.adopts) {
     const voters = [...others.map(({ vector }) => vector), ...(others.length > 2 * rule.byzantine ? [] : [weights])];
     return { ...result, weights: moved(coordinateMedian(voters)), skipped: null };

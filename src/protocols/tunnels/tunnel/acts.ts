@@ -104,13 +104,13 @@ type Cast = { readonly self: NodeId; readonly server: NodeId; readonly clients: 
 /** Insecure keys from the names of a scenario's nodes. */
 export const scenarioKeys = defineAct('tunnel/scenario-keys', ({ self, server, clients }: Cast, vault): null => {
   if (vault.primitives.isDeployed === true) throw new ActRefused('scenarioIdentity');
-  const named = (name: string): KeyPair => pairOf(vault, scenarioKey(vault.primitives, name));
-  const own = named(self);
-  const ticket = named(`the tickets of ${server}`);
+  const keyPairNamed = (name: string): KeyPair => pairOf(vault, scenarioKey(vault.primitives, name));
+  const own = keyPairNamed(self);
+  const ticket = keyPairNamed(`the tickets of ${server}`);
   const keys: ClientKeys | ServerKeys =
     self === server
-      ? { own, ticket, clients: clients.map((client) => named(client).publicKey) }
-      : { own, serverKey: named(server).publicKey, ticketKey: ticket.publicKey };
+      ? { own, ticket, clients: clients.map((client) => keyPairNamed(client).publicKey) }
+      : { own, serverKey: keyPairNamed(server).publicKey, ticketKey: ticket.publicKey };
   vault.put(keysHandle, keys, 'memory');
   return null;
 });

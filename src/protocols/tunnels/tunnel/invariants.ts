@@ -229,7 +229,7 @@ const outlives: Property<Record<string, number>> = property({
 });
 
 /** A move between routes of which only one needs the internet. Its state holds the routes that need none. */
-const crosses = (name: string, isToLocal: boolean): Property<{ local: string[] }> =>
+const crosses = (name: string, { isToLocal }: { readonly isToLocal: boolean }): Property<{ local: string[] }> =>
   property({
     name,
     kind: 'sometimes',
@@ -255,8 +255,8 @@ export const tunnelPhrases: readonly Property[] = [
   sometimesObserved('a session left a silent route', 'tunnel-moved', ({ why }) => why === 'silence'),
   sometimesObserved('a session moved to a better route', 'tunnel-moved', ({ why }) => why === 'better'),
   sometimesObserved('a session used two routes at once', 'tunnel-redundancy', ({ state }) => state === 'on'),
-  crosses('a session left the internet', true),
-  crosses('a session returned to the internet', false),
+  crosses('a session left the internet', { isToLocal: true }),
+  crosses('a session returned to the internet', { isToLocal: false }),
   sometimesRefused('a forged ticket was refused', 'forgedTicket'),
   sometimesRefused('a replayed ticket was refused', 'replayedTicket'),
   sometimesRefused('a false handshake was refused', 'handshakeFailed'),

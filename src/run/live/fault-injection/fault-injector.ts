@@ -18,10 +18,10 @@ import type { Micros } from '../../../kernel/time.ts';
 import { findAbort, type Abort } from '../../../kernel/verdicts/aborts.ts';
 import type { NodeReport, Standing } from '../../../live/node/host/orders.ts';
 import { afterWorkingTime } from '../../../live/node/working-time.ts';
+import { FaultsInForce } from './faults-in-force.ts';
 import type { Launcher } from './launcher.ts';
 import { LiveCalls, type CalledNodes, type LiveCallOptions } from './live-calls.ts';
 import type { NodeBackups } from './node-backups.ts';
-import { StandingFaults } from './standing-faults.ts';
 
 export interface InjectorOptions {
   /** All nodes in id order. */
@@ -56,13 +56,25 @@ export type InjectedEnd =
   | { readonly kind: 'called' }
   | { readonly kind: 'crashed'; readonly node: NodeId; readonly words: string; readonly abort?: Abort | undefined };
 
-type Status = 'waiting' | 'starting' | 'up' | 'down' | 'left';
+/**
+ * Where a node is in its life.
+ * - `notStarted` becomes `starting` at `start`, or when the node joins later.
+ * - `starting` becomes `up` when the node reports that it has started.
+ * - `up` becomes `down` when a fault kills the node. A kill of a node that is `starting` waits until it is `up`.
+ * - Any status becomes `left` when the node reports that it has finished, stopped or crashed.
+ * - `down` and `left` become `starting` again at a restart.
+ */
+type Status = 'notStarted' | 'starting' | 'up' | 'down' | 'left';
 
-interface Conducted {
+/** What the injector knows of one node. */
+interface NodeRecord {
   status: Status;
   incarnation: number;
+  /** The states in which its chart is, by which faults and calls select nodes. */
   states: readonly string[];
+  /** For whom the node says that it is waiting. A run that ends unfinished reports this. */
   waiting?: string | undefined;
+  /** Whether a start is scheduled, or will be once the node is dead. */
   restarting: boolean;
   /** Faults that pause its current incarnation. */
   readonly pausedBy: Set<string>;
@@ -77,8 +89,8 @@ interface Conducted {
   fromBackup?: RestoreReport;
 }
 
-const unborn = (): Conducted => ({
-  status: 'waiting',
+const createNodeRecord = (): NodeRecord => ({
+  status: 'notStarted',
   incarnation: -1,
   states: [],
   restarting: false,
@@ -87,18 +99,21 @@ const unborn = (): Conducted => ({
   onceUp: [],
 });
 
-const isStarting = ({ status, restarting }: Conducted): boolean => restarting || status === 'starting';
+/** The delay of a restart that names none. It is the shortest that the simulator allows, so both worlds agree. */
+const soonestRestartUs: Micros = 1;
+
+const isStarting = ({ status, restarting }: NodeRecord): boolean => restarting || status === 'starting';
 
 export class FaultInjector {
   readonly #options: InjectorOptions;
-  readonly #nodes: ReadonlyMap<NodeId, Conducted>;
-  readonly #ways: MachineRoutes;
+  readonly #nodes: ReadonlyMap<NodeId, NodeRecord>;
+  readonly #routes: MachineRoutes;
   readonly #members: Members;
   readonly #engine: FaultEngine;
-  readonly #standing: StandingFaults;
+  readonly #faultsInForce: FaultsInForce;
   readonly #calls: LiveCalls | undefined;
   /** Cancel functions of the scheduled actions. */
-  readonly #awaited = new Set<() => void>();
+  readonly #scheduled = new Set<() => void>();
   readonly #ended = Promise.withResolvers<InjectedEnd>();
   /** The zero point of scenario time: the moment when all nodes were up. */
   #origin: Micros = 0;
@@ -111,8 +126,8 @@ export class FaultInjector {
   constructor(options: InjectorOptions) {
     const { nodes, faults, root, launcher, calling } = options;
     this.#options = options;
-    this.#ways = new MachineRoutes(options);
-    this.#nodes = new Map(nodes.map((id) => [id, unborn()]));
+    this.#routes = new MachineRoutes(options);
+    this.#nodes = new Map(nodes.map((id) => [id, createNodeRecord()]));
     this.#members = new Members(faults, {
       conditionOf: (id) => {
         const { status, restarting } = this.#node(id);
@@ -126,9 +141,9 @@ export class FaultInjector {
       rosterChanged: () => nodes.forEach((id) => this.#tellRoster(id)),
     });
     const plan = calling?.network.scenario.calls;
-    const ways = options.machines && this.#ways;
-    this.#engine = new FaultEngine(this.#faultWorld(), faults, root, ways, plan?.ending?.healAtUs);
-    this.#standing = new StandingFaults(this.#engine, faults, nodes, (node, order) => {
+    const routes = options.machines && this.#routes;
+    this.#engine = new FaultEngine(this.#faultWorld(), faults, root, routes, plan?.ending?.healAtUs);
+    this.#faultsInForce = new FaultsInForce(this.#engine, faults, nodes, (node, order) => {
       if (this.#isUp(node)) launcher.order(node, order);
     });
     this.#calls = calling && plan && new LiveCalls(plan, calling, this.#calledNodes());
@@ -144,14 +159,14 @@ export class FaultInjector {
       versionOf: (id) => this.#members.versionOf(id),
       deliver: (id, operation) => launcher.order(id, { kind: 'operate', operation }),
       triggerFaults: (kind, data, node) => {
-        if (this.#standing.awaits(kind)) this.#triggerFaults(kind, data, node);
+        if (this.#faultsInForce.awaits(kind)) this.#triggerFaults(kind, data, node);
       },
-      isChanging: () => this.#awaited.size > 0 || [...this.#nodes.values()].some(isStarting),
+      isChanging: () => this.#scheduled.size > 0 || [...this.#nodes.values()].some(isStarting),
       idle: (isOver) => {
         if (isOver && concluding.length === 0) this.#ended.resolve({ kind: 'called' });
         else this.#lookForEnd();
       },
-      failed: (error) => this.#failed('', error),
+      failed: (error) => this.#endWithCrash('', error),
     };
   }
 
@@ -173,7 +188,7 @@ export class FaultInjector {
   }
 
   /** For whom the nodes had been waiting when the run ended. */
-  waits(): readonly Pick<Conducted, 'waiting'>[] {
+  waits(): readonly Pick<NodeRecord, 'waiting'>[] {
     return [...this.#nodes.values()];
   }
 
@@ -202,34 +217,35 @@ export class FaultInjector {
     this.#hasBegun = true;
     for (const id of this.#nodes.keys()) if (this.#isUp(id)) launcher.order(id, { kind: 'resume' });
     this.#engine.schedule();
-    this.#standing.spread();
+    this.#faultsInForce.sendFrameFaults();
   }
 
   /** Starts a node that does not join later. Its actor waits for `begin`. A node that cannot start ends the run. */
   async start(id: NodeId): Promise<void> {
     const node = this.#node(id);
-    assert(node.status === 'waiting', () => `${id} has been started`);
+    assert(node.status === 'notStarted', () => `${id} has been started`);
     if (!this.isAbsent(id)) await this.#launch(id, node);
   }
 
-  async #launch(id: NodeId, node: Conducted): Promise<void> {
+  async #launch(id: NodeId, node: NodeRecord): Promise<void> {
     node.status = 'starting';
     node.restarting = false;
     node.pausedBy.clear();
     const version = this.#members.versionOf(id);
-    const forFaults = this.#standing.of(id);
+    const forFaults = this.#faultsInForce.beginStart(id);
     const standing: Standing = {
-      ...(this.#calls?.standingOf(forFaults) ?? forFaults),
+      ...(this.#calls?.addReportsForCalls(forFaults) ?? forFaults),
       ...(version !== undefined && { version }),
       ...(node.fromBackup && { fromBackup: node.fromBackup }),
     };
     delete node.fromBackup;
-    const waiting: Standing = { ...standing, orders: [...standing.orders, { kind: 'pause' }] };
+    const paused: Standing = { ...standing, orders: [...standing.orders, { kind: 'pause' }] };
     try {
-      await this.#options.launcher.start(id, this.#hasBegun ? standing : waiting);
+      await this.#options.launcher.start(id, this.#hasBegun ? standing : paused);
       for (const strike of node.onceUp.splice(0)) strike();
     } catch (error) {
-      if (this.#node(id).status !== 'down') this.#failed(id, error); // Otherwise it was killed just as it started.
+      // A node that is down was killed just as it started, which is no crash.
+      if (this.#node(id).status !== 'down') this.#endWithCrash(id, error);
     }
   }
 
@@ -246,7 +262,7 @@ export class FaultInjector {
         node.status = 'up';
         node.incarnation = report.incarnation;
         this.#tellRoster(id);
-        return this.#standing.renew(id);
+        return this.#faultsInForce.endStart(id);
       case 'states':
         node.states = report.states;
         return;
@@ -257,10 +273,10 @@ export class FaultInjector {
         if (report.awaits === null) return; // No fault or call waits for it.
         this.#calls?.recorded(report.record, report.data, id);
         this.#triggerFaults(report.record, report.data, id);
-        return this.#carryOn(id, report.awaits);
+        return this.#letContinue(id, report.awaits);
       case 'answered':
         this.#calls?.answered(id, report);
-        return this.#carryOn(id, report.awaits);
+        return this.#letContinue(id, report.awaits);
       case 'ended':
         // A node that had finished before it could be killed is not restarted.
         if (!this.#isOver) node.waiting = undefined;
@@ -279,15 +295,17 @@ export class FaultInjector {
   #triggerFaults(kind: string, data: ValueMap, node: NodeId): void {
     if (this.#isOver) return;
     this.#engine.recorded(kind, data, node);
-    this.#standing.spread();
+    this.#faultsInForce.sendFrameFaults();
   }
 
-  /** A node that the triggered fault killed is not told to continue. */
-  #carryOn(id: NodeId, number: number | null): void {
+  /**
+   * Unblocks a node that waits at its report `number` for the faults that the report triggers, unless one killed it.
+   */
+  #letContinue(id: NodeId, number: number | null): void {
     if (number !== null && this.#isUp(id)) this.#options.launcher.order(id, { kind: 'carryOn', number });
   }
 
-  #node(id: NodeId): Conducted {
+  #node(id: NodeId): NodeRecord {
     const node = this.#nodes.get(id);
     assert(node !== undefined, () => `there is no node ${id}`);
     return node;
@@ -300,7 +318,7 @@ export class FaultInjector {
   #isExpected(id: NodeId): boolean {
     const { status, restarting } = this.#node(id);
     if (status === 'starting' || status === 'up') return true;
-    return this.isAbsent(id) ? this.#members.willJoin(id) : restarting || status === 'waiting';
+    return this.isAbsent(id) ? this.#members.willJoin(id) : restarting || status === 'notStarted';
   }
 
   #lookForEnd(): void {
@@ -312,35 +330,36 @@ export class FaultInjector {
   #later(delayUs: Micros, action: () => void): void {
     if (this.#isOver) return;
     const act = (): void => {
-      this.#awaited.delete(callOff);
+      this.#scheduled.delete(cancel);
       action();
     };
-    const callOff = this.#calls?.timeline.after(delayUs, act) ?? afterWorkingTime(delayUs, this.#options.now, act);
-    this.#awaited.add(callOff);
+    const cancel = this.#calls?.timeline.after(delayUs, act) ?? afterWorkingTime(delayUs, this.#options.now, act);
+    this.#scheduled.add(cancel);
   }
 
-  #moment(fault: string, what: FaultMoment): void {
+  #beginOrEndFault(fault: string, what: FaultMoment): void {
     if (what === 'faultBegin') this.#engine.begin(fault);
     else this.#engine.end(fault);
-    this.#standing.spread();
+    this.#faultsInForce.sendFrameFaults();
   }
 
   #faultWorld(): FaultWorld {
     const { now, launcher, note } = this.#options;
-    const standing = (): StandingFaults => this.#standing; // made after the engine
+    // This is a function because the constructor makes the engine, and so this world, before `#faultsInForce`.
+    const inForce = (): FaultsInForce => this.#faultsInForce;
     const elapsed = (): Micros => this.#calls?.timeline.now ?? now() - this.#origin;
     return {
       get now() {
         return elapsed();
       },
-      schedule: (at, fault, what) => this.#later(at - elapsed(), () => this.#moment(fault, what)),
+      schedule: (at, fault, what) => this.#later(at - elapsed(), () => this.#beginOrEndFault(fault, what)),
       nodesInState: (role, state) => this.#nodesInState(role, state),
       members: this.#members,
       killNode: (id, how, restartAfterUs) => this.#kill(id, how, restartAfterUs),
       restartNode: (id) => {
         const { status } = this.#node(id);
-        if (status === 'left' || status === 'waiting' || this.isAbsent(id)) return false;
-        return this.#kill(id, 'kill', 1) || this.#restartAfter(id, 1);
+        if (status === 'left' || status === 'notStarted' || this.isAbsent(id)) return false;
+        return this.#kill(id, 'kill', soonestRestartUs) || this.#restartAfter(id, soonestRestartUs);
       },
       pauseNode: (id, fault) => {
         const { status, pausedBy, onceUp } = this.#node(id);
@@ -357,16 +376,16 @@ export class FaultInjector {
       slowNode: () => {
         assert(false, 'a scenario with slow processors is refused before it is run live');
       },
-      faultCompute: (id, fault, compute) => standing().put(id, { kind: 'compute', fault, compute }),
+      faultCompute: (id, fault, compute) => inForce().put(id, { kind: 'compute', fault, compute }),
       turnClock: (id, jumpUs, driftPpm) => {
-        standing().put(id, { kind: 'clock', jumpUs, driftPpm });
+        inForce().put(id, { kind: 'clock', jumpUs, driftPpm });
         return this.#isExpected(id);
       },
-      faultDisk: (id, fault, disk) => standing().put(id, { kind: 'disk', fault, disk }),
+      faultDisk: (id, fault, disk) => inForce().put(id, { kind: 'disk', fault, disk }),
       backUpNode: (id, fault, restore) => this.#backUp(id, fault, restore),
       restoreNode: (id, fault, restore) => this.#restore(id, fault, restore),
       cutsChanged: () => {},
-      release: (fault) => standing().release(fault),
+      release: (fault) => inForce().release(fault),
       hit: (fault, what, node) => note({ kind: 'hit', at: now(), node, fault, what }),
     };
   }
@@ -380,20 +399,23 @@ export class FaultInjector {
   }
 
   /** Puts a strike off while a node of the machine is starting. Returns whether it did. */
-  #defers(id: NodeId, strike: () => void): boolean {
-    const members = this.#ways.machineOf(id).map((member) => this.#node(member));
-    return members.find(({ status }) => status === 'starting')?.onceUp.push(strike) !== undefined;
+  #deferWhileStarting(id: NodeId, strike: () => void): boolean {
+    const members = this.#routes.machineOf(id).map((member) => this.#node(member));
+    const starting = members.find(({ status }) => status === 'starting');
+    if (starting === undefined) return false;
+    starting.onceUp.push(strike);
+    return true;
   }
 
   #killMachine(id: NodeId, how: 'kill' | 'powerOff', restartAfterUs: Micros | undefined): void {
-    for (const member of this.#ways.machineOf(id)) this.#kill(member, how, restartAfterUs);
+    for (const member of this.#routes.machineOf(id)) this.#kill(member, how, restartAfterUs);
   }
 
   #kill(id: NodeId, how: 'kill' | 'powerOff', restartAfterUs: Micros | undefined): boolean {
     const { launcher, note, now } = this.#options;
     const node = this.#node(id);
     if (node.status !== 'up' && node.status !== 'starting') return false;
-    if (this.#defers(id, () => this.#killMachine(id, how, restartAfterUs))) return true;
+    if (this.#deferWhileStarting(id, () => this.#killMachine(id, how, restartAfterUs))) return true;
     node.status = 'down';
     node.states = [];
     node.waiting = undefined;
@@ -409,7 +431,7 @@ export class FaultInjector {
         this.#members.stopped(id);
         if (restartAfterUs !== undefined) this.#restartAfter(id, restartAfterUs);
       })
-      .catch((error: unknown) => this.#failed(id, error));
+      .catch((error: unknown) => this.#endWithCrash(id, error));
     this.#calls?.nodeStopped(id);
     this.#lookForEnd();
     return true;
@@ -440,7 +462,7 @@ export class FaultInjector {
     try {
       if (!this.isAbsent(id)) this.#options.backups?.take(id, fault, restore, this.#members.versionOf(id));
     } catch (error) {
-      this.#failed(id, error);
+      this.#endWithCrash(id, error);
     }
   }
 
@@ -448,19 +470,19 @@ export class FaultInjector {
     const { backups, note, now } = this.#options;
     const node = this.#node(id);
     if (backups?.has(id, fault) !== true || node.status === 'left' || this.isAbsent(id)) return;
-    if (this.#defers(id, () => this.#restore(id, fault, restore))) return;
+    if (this.#deferWhileStarting(id, () => this.#restore(id, fault, restore))) return;
     note({ kind: 'hit', at: now(), node: id, fault, what: 'restore' });
-    this.#killMachine(id, 'kill', restore.down ?? 1);
+    this.#killMachine(id, 'kill', restore.down ?? soonestRestartUs);
     node.death = node.death
       .then(async () => {
         if (node.status === 'down') node.fromBackup = await backups.restore(id, fault, restore, now());
       })
-      .catch((error: unknown) => this.#failed(id, error));
-    if (!node.restarting) this.#restartAfter(id, restore.down ?? 1);
+      .catch((error: unknown) => this.#endWithCrash(id, error));
+    if (!node.restarting) this.#restartAfter(id, restore.down ?? soonestRestartUs);
   }
 
-  /** A node could not be started or ended as the scenario wants it. */
-  #failed(node: NodeId, error: unknown): void {
+  /** Ends the run, because a node could not be started or ended as the scenario wants it. */
+  #endWithCrash(node: NodeId, error: unknown): void {
     const words = error instanceof Error ? error.message : String(error);
     this.#ended.resolve({ kind: 'crashed', node, words, abort: findAbort(error) });
   }
@@ -477,7 +499,7 @@ export class FaultInjector {
   /** Nodes of a machine that died together start together, or the next strike could meet only some of them. */
   async #restart(id: NodeId, incarnation: number): Promise<void> {
     const node = this.#node(id);
-    const members = this.#ways.machineOf(id);
+    const members = this.#routes.machineOf(id);
     await Promise.all(members.map((member) => this.#node(member).death));
     if (node.incarnation !== incarnation || !this.#awaitsStart(id)) return; // Another restart came first.
     const together = node.status === 'down' ? members.filter((member) => this.#node(member).status === 'down') : [id];
@@ -493,8 +515,8 @@ export class FaultInjector {
   close(): void {
     this.#unfinishedAtClose = this.unfinished();
     this.#isOver = true;
-    for (const callOff of this.#awaited) callOff();
-    this.#awaited.clear();
+    for (const cancel of this.#scheduled) cancel();
+    this.#scheduled.clear();
     this.#calls?.close();
   }
 }

@@ -82,7 +82,7 @@ export class LiveCalls {
   }
 
   /** Adds what a node must report for the calls. */
-  standingOf(forFaults: Standing): Standing {
+  addReportsForCalls(forFaults: Standing): Standing {
     const roleKinds = this.#driver.awaitedKinds.filter((kind) => !kind.startsWith('world-'));
     return { ...forFaults, awaited: [...forFaults.awaited, ...roleKinds], showsStates: true, showsAnswers: true };
   }

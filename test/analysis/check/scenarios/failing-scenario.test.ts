@@ -57,7 +57,7 @@ test.each(['test/canaries/published/raft/stale-vote.yaml', 'examples/kv-store/kv
     const file = join(repositoryRoot, name);
     const open = await openScenario({ file, sets: [], systems, variables: {} });
     assert(open.kind === 'opened');
-    const system = systemOf(open, budgetsOf(open, true));
+    const system = systemOf(open, budgetsOf(open, 'walk'));
     const steps = stepsOf(system, randomWalk(modelOfScenario(open, system), 1, 200) as SystemPath);
 
     const { recording, times } = recordPath(system, steps);

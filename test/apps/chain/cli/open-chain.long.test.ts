@@ -40,7 +40,7 @@ async function openChain() {
   writeFileSync(chain.file('public-roster.json'), rosterText(founders));
   const stranger = (role: string, changes: RunNodeOptions['flags'] = {}): Promise<LoneNode> => {
     const [{ id, secret }, data] = [keyOf(role), temporaryFolder()];
-    openIdentity(data, { secret }, false);
+    openIdentity(data, { secret }, { hasLived: false });
     const files = { scenario: chain.file('chain.yaml'), roster: chain.file('public-roster.json'), data };
     const ports = { bootstrap: addresses, listen: ['/ip4/127.0.0.1/tcp/0'], control: 'off' };
     return prepared({ flags: { id, ...files, ...ports, ...changes } });

@@ -91,7 +91,7 @@ it('tells nodes that have finished from those that do not answer, and names both
       join(folder, id, 'node.yaml'),
       JSON.stringify({ id, roster: '../roster.json', control: nobody, data: 'data' }),
     );
-    const journal = beginJournal(join(folder, id, 'data'), 0, false);
+    const journal = beginJournal(join(folder, id, 'data'), 0, { fsync: false });
     journal.append({ entry: 'rejected', reason: 'late' });
     if (how !== undefined) journal.append({ entry: 'end', how, words: how === 'crashed' ? 'its disk is full' : '' });
     journal.close();

@@ -118,7 +118,7 @@ test.each<[string, boolean, (path: string) => unknown]>([
 ])('after %s, a node is told that its disk is unused: %s', async (_, isUnused, change) => {
   const path = temporaryFolder();
   openNodeFolder(path).close();
-  beginJournal(path, 0, false).close();
+  beginJournal(path, 0, { fsync: false }).close();
   await change(path);
 
   const folder = openNodeFolder(path);

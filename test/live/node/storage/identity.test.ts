@@ -28,27 +28,27 @@ function folderWith(text: string | Uint8Array, mode = 0o600): string {
 describe('the key of a node', () => {
   it('is made at first, for its owner alone, and is the same from then on', () => {
     const folder = temporaryFolder();
-    const made = openIdentity(folder, {}, false);
+    const made = openIdentity(folder, {}, { hasLived: false });
     expect(made).toHaveLength(32);
     expect(readdirSync(folder)).toEqual([identityFileName]);
     checkWith('fileModes', () => expect(statSync(join(folder, identityFileName)).mode & 0o777).toBe(0o600));
     expect(readFileSync(join(folder, identityFileName), 'utf8')).toMatch(/^-----BEGIN PRIVATE KEY-----\n/u);
-    expect(openIdentity(folder, {}, true)).toEqual(made);
-    expect(openIdentity(temporaryFolder(), {}, false)).not.toEqual(made);
+    expect(openIdentity(folder, {}, { hasLived: true })).toEqual(made);
+    expect(openIdentity(temporaryFolder(), {}, { hasLived: false })).not.toEqual(made);
   });
 
   it('comes from the secret of a supervisor, and is held to it and to what others know', () => {
     const folder = temporaryFolder();
-    expect(openIdentity(folder, { secret, publicKey }, false)).toEqual(secret);
-    expect(openIdentity(folder, { publicKey }, true)).toEqual(secret);
+    expect(openIdentity(folder, { secret, publicKey }, { hasLived: false })).toEqual(secret);
+    expect(openIdentity(folder, { publicKey }, { hasLived: true })).toEqual(secret);
     const before = readFileSync(join(folder, identityFileName));
-    expect(() => openIdentity(folder, { publicKey: otherKey }, true)).toThrow(
+    expect(() => openIdentity(folder, { publicKey: otherKey }, { hasLived: true })).toThrow(
       refusal('others know this node by', 'nothing was changed'),
     );
-    expect(() => openIdentity(folder, { secret: new Uint8Array(32) }, true)).toThrow(
+    expect(() => openIdentity(folder, { secret: new Uint8Array(32) }, { hasLived: true })).toThrow(
       refusal('a different key from the secret'),
     );
-    expect(() => openIdentity(temporaryFolder(), { secret, publicKey: otherKey }, false)).toThrow(
+    expect(() => openIdentity(temporaryFolder(), { secret, publicKey: otherKey }, { hasLived: false })).toThrow(
       refusal('the secret that was given has'),
     );
     expect(readFileSync(join(folder, identityFileName))).toEqual(before);
@@ -56,24 +56,28 @@ describe('the key of a node', () => {
 
   it('is not made anew where the node is known already', () => {
     const folder = temporaryFolder();
-    expect(() => openIdentity(folder, { publicKey }, false)).toThrow(
+    expect(() => openIdentity(folder, { publicKey }, { hasLived: false })).toThrow(
       refusal('is missing, but others know', 'restore the file'),
     );
-    expect(() => openIdentity(folder, {}, true)).toThrow(refusal('is missing, but the node has run here before'));
+    expect(() => openIdentity(folder, {}, { hasLived: true })).toThrow(
+      refusal('is missing, but the node has run here before'),
+    );
     expect(readdirSync(folder)).toEqual([]);
   });
 
   it('is refused where others can read it, with the command that mends it', () => {
     skipWithout('fileModes');
     const folder = temporaryFolder();
-    const made = openIdentity(folder, {}, false);
+    const made = openIdentity(folder, {}, { hasLived: false });
     const path = join(folder, identityFileName);
     for (const mode of [0o640, 0o604, 0o620]) {
       chmodSync(path, mode);
-      expect(() => openIdentity(folder, {}, true)).toThrow(refusal(`mode ${mode.toString(8)}`, `chmod 600 ${path}`));
+      expect(() => openIdentity(folder, {}, { hasLived: true })).toThrow(
+        refusal(`mode ${mode.toString(8)}`, `chmod 600 ${path}`),
+      );
     }
     chmodSync(path, 0o400);
-    expect(openIdentity(folder, {}, true)).toEqual(made);
+    expect(openIdentity(folder, {}, { hasLived: true })).toEqual(made);
   });
 
   const pem = pemOfSecret(secret);
@@ -84,7 +88,7 @@ describe('the key of a node', () => {
     ['indented below a note', `Recovery key:\n\n${pem.replaceAll(/^/gmu, '    ')}`],
     ['as UTF-16', Buffer.from(`\uFEFF${pem}`, 'utf16le')],
   ])('is read from a copy that was saved %s', (_, text) => {
-    expect(openIdentity(folderWith(text), {}, true)).toEqual(secret);
+    expect(openIdentity(folderWith(text), {}, { hasLived: true })).toEqual(secret);
   });
 
   it('is refused where the file is no such key, and the file stays as it is', () => {
@@ -92,7 +96,7 @@ describe('the key of a node', () => {
     const ofAnotherKind = privateKey.export({ format: 'pem', type: 'pkcs8' }) as string;
     for (const text of ['', 'no key', ofAnotherKind, ' '.repeat(5_000)]) {
       const folder = folderWith(text);
-      expect(() => openIdentity(folder, { secret }, false)).toThrow(refusal('holds no Ed25519 key'));
+      expect(() => openIdentity(folder, { secret }, { hasLived: false })).toThrow(refusal('holds no Ed25519 key'));
       expect(readFileSync(join(folder, identityFileName), 'utf8')).toBe(text);
     }
   });
@@ -100,7 +104,7 @@ describe('the key of a node', () => {
   it('is made where a process was killed while it made one', () => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, `${identityFileName}.unfinished`), '-----BEGIN');
-    openIdentity(folder, { secret }, false);
+    openIdentity(folder, { secret }, { hasLived: false });
     expect(readdirSync(folder)).toEqual([identityFileName]);
   });
 });

@@ -235,7 +235,7 @@ test.for<[object, string]>([
 
 test('a node of a deployment has the same handle', async () => {
   const folder = temporaryFolder();
-  const { publicKey } = ed25519Node.signerOf(openIdentity(folder, {}, false));
+  const { publicKey } = ed25519Node.signerOf(openIdentity(folder, {}, { hasLived: false }));
   const roles = { shelf: fileURLToPath(new URL('../../../support/actors/shelf-roles.ts', import.meta.url)) };
   const scenario = { name: 'shelf', roles, nodes: { shelf: 1 }, expect: [{ sometimes: 'stored' }] };
   const config = join(folder, 'node.yaml');

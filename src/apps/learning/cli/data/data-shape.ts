@@ -54,8 +54,8 @@ function widenCounts(scaling: Scaling, { train }: DatasetSplit): Scaling {
 
 /** Sites read images of 16 bits in levels from 0 to 255 too. */
 function inByteLevels(scaling: Scaling): Scaling {
-  const narrowed = (level: number): number => (level * 0xff) / 0xffff;
-  return scaling && { means: scaling.means.map(narrowed), deviations: scaling.deviations.map(narrowed) };
+  const toEightBits = (level: number): number => (level * 0xff) / 0xffff;
+  return scaling && { means: scaling.means.map(toEightBits), deviations: scaling.deviations.map(toEightBits) };
 }
 
 /** The categories as sites tell them apart, for which true and True are one. */

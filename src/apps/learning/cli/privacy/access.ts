@@ -41,7 +41,7 @@ function formOf(encoding: Encoding | undefined): Form | undefined {
  * Undoes the scaling, to the six digits that 32 bits keep. A column that is constant in the public data set was not
  * stored.
  */
-function unscaled(values: Float32Array | Uint8Array, scale: Scale | undefined): (number | null)[] {
+function undoScaling(values: Float32Array | Uint8Array, scale: Scale | undefined): (number | null)[] {
   return Array.from(values, (value, at) => {
     if (scale === undefined) return value;
     const mean = scale.means[at]!;
@@ -61,10 +61,10 @@ function rowsOf(data: Dataset, form: Form | undefined): Record<string, Cell | Ce
   const width = featuresPerSample(data);
   const all = 'pixels' in data ? data.pixels : data.values;
   return Array.from(data.labels, (label, row) => {
-    const values = unscaled(all.subarray(row * width, (row + 1) * width), form?.scales?.features);
+    const values = undoScaling(all.subarray(row * width, (row + 1) * width), form?.scales?.features);
     const targets =
       data.targets &&
-      unscaled(data.targets.subarray(row * data.classes, (row + 1) * data.classes), form?.scales?.targets);
+      undoScaling(data.targets.subarray(row * data.classes, (row + 1) * data.classes), form?.scales?.targets);
     const outputs = (targets ?? [form?.classNames.at(-1)?.[label] ?? label]).map((value, at) => [
       form?.outputs[at] ?? `label ${at}`,
       value,

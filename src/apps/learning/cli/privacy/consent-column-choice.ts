@@ -136,7 +136,7 @@ function chooseEnds(
 ): { readonly ends: TextColumn | undefined; readonly doubts: readonly string[] } {
   const dated = columns.flatMap((column) => {
     const named = meaningOf(column);
-    const mayEnd = datesOf(column, true).includes('ends') && hasDates(column);
+    const mayEnd = datesOf(column, { hasConsents: true }).includes('ends') && hasDates(column);
     if (named?.holds !== 'ends' && !mayEnd) return [];
     const texts = distinctCellsOf({ ...column, cells: cellsOf(column) });
     const isSure = column.declared !== undefined || named?.match === 'qualified';
@@ -168,7 +168,9 @@ function checkUnusedStarts(
   persons: readonly string[],
   { at }: ConsentColumns,
 ): string[] {
-  const dated = columns.filter((column) => datesOf(column, true).includes('starts') && hasDates(column));
+  const dated = columns.filter(
+    (column) => datesOf(column, { hasConsents: true }).includes('starts') && hasDates(column),
+  );
   if (dated.length === 0) return [];
 
   const remedy = 'name the column with --from-column, or else with --ignore-column';

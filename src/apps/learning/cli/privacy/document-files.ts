@@ -58,7 +58,7 @@ function repeatedKey(json: string): string | undefined {
 }
 
 /** The value of a text, or the parser's error. */
-function parsed(where: string, json: string): unknown {
+function parseJson(where: string, json: string): unknown {
   let value: unknown;
   try {
     value = JSON.parse(json);
@@ -79,10 +79,10 @@ export function readDocuments(file: string): Found[] {
     .split(/\r\n?|\n/u)
     .map((text, index) => ({ where: `${file}:${index + 1}`, text: text.trim() }))
     .filter(({ text }) => text !== '');
-  const whole = lines.length === 0 ? [] : parsed(file, content);
-  const hasLines = whole instanceof Error && lines.length > 1 && !(parsed(file, lines[0]!.text) instanceof Error);
+  const whole = lines.length === 0 ? [] : parseJson(file, content);
+  const hasLines = whole instanceof Error && lines.length > 1 && !(parseJson(file, lines[0]!.text) instanceof Error);
   const found = hasLines
-    ? lines.map(({ where, text }) => ({ where, value: parsed(where, text) }))
+    ? lines.map(({ where, text }) => ({ where, value: parseJson(where, text) }))
     : Array.isArray(whole)
       ? whole.map((value: unknown, index) => ({ where: `${file}, item ${index + 1}`, value }))
       : [{ where: file, value: whole }];

@@ -21,7 +21,7 @@ export interface Rows {
   readonly added: ReadonlyMap<string, Uint8Array>;
 }
 
-const converted = (bytes: Uint8Array, from: Encoding, to: Encoding): Uint8Array =>
+const convertEncoding = (bytes: Uint8Array, from: Encoding, to: Encoding): Uint8Array =>
   encodeDataset(recoded(decodeDataset(bytes, 'rows'), from, to));
 
 /** The worker may have the only copy of the rows, so a conversion must keep all their values. */
@@ -61,7 +61,7 @@ export function inOneEncoding(
     return {
       kept,
       encoding: encodings.stored,
-      added: new Map(Array.from(added, ([subject, bytes]) => [subject, converted(bytes, current, stored)])),
+      added: new Map(Array.from(added, ([subject, bytes]) => [subject, convertEncoding(bytes, current, stored)])),
       note: `${lead}. All rows keep the columns and scaling of the worker's training, until \`orrery privacy reset\`.`,
     };
   }
@@ -70,7 +70,7 @@ export function inOneEncoding(
   if (why !== undefined) return why;
   const resealed = kept.map((rows) => {
     const bytes = rows.dataProduct === dataProduct ? unsealRows(vault, rows) : undefined;
-    return bytes === undefined ? rows : sealRows(vault, rows, converted(bytes, stored, current))!;
+    return bytes === undefined ? rows : sealRows(vault, rows, convertEncoding(bytes, stored, current))!;
   });
   const note = `${lead}. The earlier rows now have its columns and scaling.`;
   return { kept: resealed, added, encoding: encodings.current, note };

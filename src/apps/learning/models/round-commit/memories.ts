@@ -55,7 +55,7 @@ export class Memories {
   /** What is remembered of what was observed before the first state. */
   after(history: readonly Observation[]): number {
     const nothing: Memory = { remembered: promises.map((promise) => promise.start()), broken: null };
-    return this.numberMemory(history.reduce(judged, nothing));
+    return this.numberMemory(history.reduce(judgeObservation, nothing));
   }
 
   /** Whether recording this (−1 for nothing) leaves all that is remembered as it is. */
@@ -89,7 +89,7 @@ export class Memories {
         kind,
         data,
       }));
-      return this.numberMemory(observations.reduce(judged, this.memory(memory)));
+      return this.numberMemory(observations.reduce(judgeObservation, this.memory(memory)));
     });
   }
 }
@@ -108,7 +108,7 @@ export function keyOfMemory({ remembered, broken }: Memory): string {
 }
 
 /** The memory after one more observation. */
-function judged(memory: Memory, observation: Observation): Memory {
+function judgeObservation(memory: Memory, observation: Observation): Memory {
   if (memory.broken !== null) return memory;
   // A property changes what it remembers in place.
   const remembered = structuredClone(memory.remembered) as Value[];

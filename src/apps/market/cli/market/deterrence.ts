@@ -15,14 +15,14 @@ import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { show } from '../../../chain/cli/outcomes.ts';
 import { loadMarket, type MarketFlags } from './market-scenario.ts';
 
-const signed = (share: number): string => `${share > 0 ? '+' : ''}${percent(share)}`;
+const percentWithSign = (share: number): string => `${share > 0 ? '+' : ''}${percent(share)}`;
 
 const rowOf = (name: string, { saved, sampled, convicted, advantage }: Cheat): string[] => [
   name,
   percent(saved),
   percent(sampled),
   percent(convicted),
-  signed(advantage),
+  percentWithSign(advantage),
 ];
 
 function linesOf(parameters: MarketParameters, figures: Deterrence, refusal: string | undefined): string[] {
@@ -56,8 +56,8 @@ function shirkingLines(
     ...alignRows([
       ['audits with a planted error (f)', percent(planted)],
       ['loss of an auditor that misses one (A + F)', `${loss} times the pay`],
-      ['gain of confirming without a check', signed(advantage)],
-      ['the same, if it opens no wrong seal', `${signed(advantageIfSealed)}, less its loss for silence`],
+      ['gain of confirming without a check', percentWithSign(advantage)],
+      ['the same, if it opens no wrong seal', `${percentWithSign(advantageIfSealed)}, less its loss for silence`],
     ]),
     '',
     refusal === undefined

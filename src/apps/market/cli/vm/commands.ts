@@ -5,7 +5,7 @@ import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
 import type { RunFlags } from './run.ts';
 
-const repeated = (value: string, values: readonly string[] = []): string[] => [...values, value];
+const appendValue = (value: string, values: readonly string[] = []): string[] => [...values, value];
 
 function addVm(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void, inFull: boolean): void {
   const running = ['run a program on one input', 'orrery vm run examples/contracts/factorial.asm --input 10'] as const;
@@ -24,7 +24,7 @@ function addVm(program: Command, { terminal }: Surroundings, end: (exitCode: num
     .option(
       '--input <tensor>',
       'such as 7, i8:[[1,2],[3,4]] or @FILE; may be repeated, and the last is the top of the stack',
-      repeated,
+      appendValue,
     )
     .option('--gas <n>', 'the gas limit, including the gas used before a checkpoint', '1_000_000_000')
     .option('--trace', 'print each instruction, its gas and the top of the stack to standard error')

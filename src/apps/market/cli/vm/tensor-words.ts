@@ -9,7 +9,7 @@ import { readBytes } from './files.ts';
 
 const forms = 'write an integer, [1,2,3] or [[1,2],[3,4]], after an optional type such as "i8:"; @FILE reads a file';
 
-function parsed(json: string, refuse: (why: string) => never): unknown {
+function parseJson(json: string, refuse: (why: string) => never): unknown {
   try {
     return JSON.parse(json);
   } catch (error) {
@@ -26,7 +26,7 @@ export function tensorIn(text: string, name: string): Tensor {
   const type =
     elementTypes.find((one) => one.name === typeName) ??
     refuse(`has the type ${typeName}: write one of ${elementTypes.map((one) => one.name).join(', ')}`);
-  const given = parsed(text.trim().slice(prefix.length).trim(), refuse);
+  const given = parseJson(text.trim().slice(prefix.length).trim(), refuse);
   if (typeof given !== 'number' && !Array.isArray(given)) refuse(`is not a tensor: ${forms}`);
   const list: unknown[] = Array.isArray(given) ? given : [given];
   const [first] = list;

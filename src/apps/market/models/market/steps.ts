@@ -49,7 +49,8 @@ class PlainDraft extends Draft {
   }
 }
 
-export type Sent = readonly [Party, Call];
+/** A call to the market, with the party that sends it. */
+export type Sent = { readonly party: Party; readonly call: Call };
 /** `gained` is the number of tokens that the block made out of nothing. */
 export type Stepped = { readonly entries: Entries; readonly events: readonly LedgerEvent[]; readonly gained: number };
 
@@ -61,7 +62,7 @@ export function afterBlock(
   height = now,
 ): Stepped | undefined {
   const draft = new PlainDraft(before, height, rules);
-  for (const [party, call] of calls) if (callMarket(draft, accounts[party], call) !== undefined) return undefined;
+  for (const { party, call } of calls) if (callMarket(draft, accounts[party], call) !== undefined) return undefined;
   endMarketBlock(draft);
   const entries: Record<string, Value> = { ...before };
   for (const [key, value] of draft.writes) {
@@ -91,9 +92,9 @@ export function firstEntries(changes: Partial<MarketParameters>, steps: number):
   const admission = entryOf(genesis, admissionKey)!;
   const seed = admission.seeds[0]!;
   const target = ticketTarget(admission, parameters, 1) / 2n;
-  const asWorker = (party: Party, stake: number): Sent => [
+  const asWorker = (party: Party, stake: number): Sent => ({
     party,
-    {
+    call: {
       type: 'join',
       role: 'worker',
       node: 'provider-00',
@@ -103,10 +104,10 @@ export function firstEntries(changes: Partial<MarketParameters>, steps: number):
       commitment: null,
       ticket: { seed, nonce: solveTicket(ticketChallenge(seed, accounts[party]), target, 0, 10_000)! },
     },
-  ];
-  const asAuditor = (party: Party): Sent => [
+  });
+  const asAuditor = (party: Party): Sent => ({
     party,
-    {
+    call: {
       type: 'join',
       role: 'auditor',
       node: 'auditor-00',
@@ -116,7 +117,7 @@ export function firstEntries(changes: Partial<MarketParameters>, steps: number):
       ticket: null,
       commitment: secretOf(accounts[party], 1).commitment,
     },
-  ];
+  });
   const { hash: consent, purpose } = grant.manifest;
   const draft: Call = {
     type: 'draft',
@@ -131,13 +132,15 @@ export function firstEntries(changes: Partial<MarketParameters>, steps: number):
     speedMin: 0,
     expiresAt: 1_000,
   };
-  const calls = [
+  const calls: Sent[] = [
     asWorker('cheater', 1e12),
     asWorker('worker', 100_000),
     asAuditor('auditor A'),
     asAuditor('auditor B'),
+    { party: 'sponsor', call: grant },
+    { party: 'sponsor', call: draft },
   ];
-  const first = afterBlock(genesis, [...calls, ['sponsor', grant], ['sponsor', draft]], soundRules, 1);
+  const first = afterBlock(genesis, calls, soundRules, 1);
   assert(first !== undefined, 'the rules take the first calls');
   return first.entries;
 }

@@ -81,7 +81,7 @@ const withPeer = (world: World, index: number, changes: Partial<Peer>): World =>
 /**
  * The clock stands at 0, so a timer is due only if `due` sets its time to 0. A refused peer goes on to the next step.
  */
-function stepped(world: World, index: number, input: MatchmakingInput, due: Partial<Matchmaking> = {}): World {
+function stepNode(world: World, index: number, input: MatchmakingInput, due: Partial<Matchmaking> = {}): World {
   const peer = world.peers[index]!;
   const { state, commands, outcome } = stepMatchmaking(
     setupOf(index, peer.order, peer.incarnation),
@@ -115,7 +115,7 @@ export function after({ namesCandidates }: Bounds, world: World, action: Action)
   });
   switch (action.what) {
     case 'is ready':
-      return stepped(world, index, {
+      return stepNode(world, index, {
         type: 'seek',
         step: peer.step,
         profile,
@@ -123,10 +123,10 @@ export function after({ namesCandidates }: Bounds, world: World, action: Action)
       });
     case 'seeks without': {
       const candidates = peer.order.filter((name) => name !== action.absent);
-      return stepped(spent('timeouts'), index, { type: 'seek', step: peer.step, profile, candidates });
+      return stepNode(spent('timeouts'), index, { type: 'seek', step: peer.step, profile, candidates });
     }
     case 'ends its wait':
-      return stepped(spent('waits'), index, { type: 'wake' }, { closeAt: 0 });
+      return stepNode(spent('waits'), index, { type: 'wake' }, { closeAt: 0 });
     case 'gives up on its leader': {
       // It repeats its request first, and no answer comes in between.
       let next = spent('timeouts');
@@ -135,7 +135,7 @@ export function after({ namesCandidates }: Bounds, world: World, action: Action)
         search?.asked === peer.state.search!.asked;
         search = next.peers[index]!.state.search
       ) {
-        next = stepped(next, index, { type: 'wake' }, { search: { ...search, repeatAt: 0 } });
+        next = stepNode(next, index, { type: 'wake' }, { search: { ...search, repeatAt: 0 } });
       }
       return next;
     }
@@ -152,7 +152,7 @@ export function after({ namesCandidates }: Bounds, world: World, action: Action)
         inbox: peer.inbox.with(action.from, rest),
       });
       return action.what === 'gets'
-        ? stepped(taken, index, { type: 'message', from: names[action.from]!, message: message! })
+        ? stepNode(taken, index, { type: 'message', from: names[action.from]!, message: message! })
         : taken;
     }
   }

@@ -180,7 +180,7 @@ export class ArrayDraft extends ValueDraft<number, StoredList> implements ProxyH
 
 type Drafted = unknown[] & { readonly [statePart]: ArrayDraft };
 
-const searching = (name: 'includes' | 'indexOf' | 'lastIndexOf') =>
+const createSearchMethod = (name: 'includes' | 'indexOf' | 'lastIndexOf') =>
   function search(this: Drafted, wanted: unknown, ...from: unknown[]): unknown {
     return Reflect.apply(Array.prototype[name], this, [this[statePart].standInFor(wanted), ...from]);
   };
@@ -188,9 +188,9 @@ const searching = (name: 'includes' | 'indexOf' | 'lastIndexOf') =>
 /** The frequent methods, which skip the traps, and those that would move every item. */
 const methods = {
   __proto__: Array.prototype,
-  includes: searching('includes'),
-  indexOf: searching('indexOf'),
-  lastIndexOf: searching('lastIndexOf'),
+  includes: createSearchMethod('includes'),
+  indexOf: createSearchMethod('indexOf'),
+  lastIndexOf: createSearchMethod('lastIndexOf'),
   at(this: Drafted, given: unknown): unknown {
     const draft = this[statePart];
     const index = integerOf(given);

@@ -16,7 +16,7 @@ class Signing extends PrivateProject {
     onTestFinished(() => void vi.useRealTimers());
     const project = new Signing();
     mkdirSync(project.path('nodes/worker-01'));
-    for (const folder of [site, 'nodes/worker-01']) openIdentity(project.path(folder), {}, false);
+    for (const folder of [site, 'nodes/worker-01']) openIdentity(project.path(folder), {}, { hasLived: false });
     for (const name of ['ada', 'eve']) await project.output(`privacy key ${name}.pem`);
     project.write('given/all.jsonl', await project.output(`privacy consent --subjects rows.csv ${times}`));
     await project.sign('ada');

@@ -34,7 +34,7 @@ const otherFolder = 'name a new folder with --net';
 
 function identityAt(data: string): { readonly id: NodeId; readonly secret: Uint8Array } | undefined {
   if (!existsSync(join(data, identityFileName))) return undefined;
-  const secret = openIdentity(data, {}, true);
+  const secret = openIdentity(data, {}, { hasLived: true });
   const id = strangerWithKey(joiningRoles, ed25519Node.signerOf(secret).publicKey);
   if (id === undefined) throw new CommandRefused(`${data} is the folder of another kind of node: ${otherFolder}`);
   return { id, secret };
@@ -118,7 +118,7 @@ export async function fillFolder(folder: string, contents: Contents): Promise<{ 
   try {
     await replaceChainFile('checkpoint', genesisFile, genesis);
     const { id, secret } = identityAt(data) ?? newStrangerKey(role);
-    openIdentity(data, { secret }, false);
+    openIdentity(data, { secret }, { hasLived: false });
     const { account } = shareWallet(folder, derivedSecret(id, secret, 'account'), contents);
     orRefuse('write', folder, () => saveKeyFiles(join(folder, 'keys'), new Map()));
     makeTokenFile(join(folder, 'keys'));

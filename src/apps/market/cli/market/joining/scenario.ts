@@ -51,7 +51,7 @@ export async function strangersScenario(
   file: string,
   strangerRole: string,
 ): Promise<StrangersScenario> {
-  const damaged = (why: string): Error => new CommandRefused(`${file} is damaged (${why}): get an unchanged copy`);
+  const damageError = (why: string): Error => new CommandRefused(`${file} is damaged (${why}): get an unchanged copy`);
   const { network, written: _, ...stated } = genesis;
   if (!network.ledger['market']) throw new CommandRefused(`the chain of ${file} has no market`);
   const text = scenarioText(genesis, file, strangerRole);
@@ -59,13 +59,13 @@ export async function strangersScenario(
   const refuseModule = (): string => 'a genesis names no code';
   const loaded = await loadScenario({ file, text, overrides: [], systems, strangerRole, refuseModule });
   const [problem] = loaded.kind === 'refused' ? loaded.problems : deploymentProblems(loaded);
-  if (loaded.kind === 'refused' || problem !== undefined) throw damaged(`${problem!.path}: ${problem!.message}`);
+  if (loaded.kind === 'refused' || problem !== undefined) throw damageError(`${problem!.path}: ${problem!.message}`);
   const keys = new Map(network.founders.map(({ id, publicKey }) => [id, publicKey]));
   const isListed = nodeIdsOf(loaded.scenario.nodes).every((id) => keys.has(id));
-  if (!isListed || new Set(keys.values()).size < keys.size) throw damaged('a founder is missing or repeated');
+  if (!isListed || new Set(keys.values()).size < keys.size) throw damageError('a founder is missing or repeated');
   const plan = planIn(loaded);
   if (!equalBytes(encode(firstCheckpointOf(plan)), encode(stated))) {
-    throw damaged('its ledger is not that of the chain that it names');
+    throw damageError('its ledger is not that of the chain that it names');
   }
   if (plan.market === undefined) throw new CommandRefused(`the chain of ${file} has no market`);
   return { text, parameters: plan.market };

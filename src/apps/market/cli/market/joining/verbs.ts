@@ -22,7 +22,7 @@ export type JoinCall = Call<{
   readonly foreignWeights?: boolean;
 }>;
 
-const joining = (): Option[] => [
+const joinOptions = (): Option[] => [
   new Option('--as <role>', 'the part to take (default: provider)').choices(joiningRoles),
   new Option('--wallet <wallet>', 'use the account of this wallet (default: a new one)'),
   new Option('--stake <amount>', 'what a provider or auditor stakes (default: by the genesis)'),
@@ -40,7 +40,7 @@ const joining = (): Option[] => [
   ...folderFlags(),
 ];
 
-const leaving = (): Option[] => [
+const leaveOptions = (): Option[] => [
   new Option('--no-wait', 'end once the member has left, before its stake is back'),
   ...partyFlags(),
 ];
@@ -50,14 +50,14 @@ export const joiningVerbs = (): Verb[] => [
     usage: 'join [genesis] [address]',
     about: 'take part in an open market until interrupted; repeat it to go on',
     example: 'genesis.json /ip4/192.0.2.1/tcp/4001 --net mine',
-    flags: joining,
+    flags: joinOptions,
     load: async () => (await import('./join.ts')).join,
   },
   {
     usage: 'leave',
     about: 'end the membership of a provider, auditor or owner, and get its stake back',
     example: '--net mine',
-    flags: leaving,
+    flags: leaveOptions,
     load: async () => (await import('./leave.ts')).leave,
   },
 ];

@@ -129,18 +129,18 @@ export const trustLines = (owner: string, checkpoint: string): string[] => [
 
 /** Throws `CommandRefused` at the first link that does not hold. */
 export async function checkLinks(artifactFile: string, modelFile: string, checkpoint: string): Promise<Linked> {
-  const beside = (name: keyof typeof leaseFiles): string => join(dirname(artifactFile), leaseFiles[name]);
+  const pathOfLeaseFile = (name: keyof typeof leaseFiles): string => join(dirname(artifactFile), leaseFiles[name]);
   const found = onlyDocumentOf(artifactFile);
   const artifactLines = verifyArtifact(found, { model: modelFile });
   const artifact = checked<Artifact>(found, artifactSchemaId, Artifact, 'an artifact');
-  const { lease, height } = await provedLease(beside('proof'), checkpoint);
-  const hashes = hashesOf(beside('manifests'));
+  const { lease, height } = await provedLease(pathOfLeaseFile('proof'), checkpoint);
+  const hashes = hashesOf(pathOfLeaseFile('manifests'));
   const model = artifact.model.sha256;
   const manifests = toHex(sha256Node(manifestsFile(hashes)));
-  const terms = termsIn(beside('terms'));
+  const terms = termsIn(pathOfLeaseFile('terms'));
   const fault = faultOfDelivery(lease, terms, { artifact, model, manifests });
   if (fault !== null) {
-    const what = `${artifactFile} does not lead to lease ${shortHex(lease.id)} of ${beside('proof')}`;
+    const what = `${artifactFile} does not lead to lease ${shortHex(lease.id)} of ${pathOfLeaseFile('proof')}`;
     throw new CommandRefused(`${what}: ${deliveryFaults[fault]}. Get an unchanged copy of the folder`);
   }
 
@@ -159,8 +159,8 @@ export type Followed = { readonly lines: readonly string[]; readonly artifacts: 
 
 /** Checks the links of a single lease and the given consents, and says what they prove. */
 export async function followLinks(artifactFile: string, given: Given): Promise<Followed> {
-  const beside = (name: keyof typeof leaseFiles): string => join(dirname(artifactFile), leaseFiles[name]);
-  const { checkpoint, model: modelFile = beside('model') } = given;
+  const pathOfLeaseFile = (name: keyof typeof leaseFiles): string => join(dirname(artifactFile), leaseFiles[name]);
+  const { checkpoint, model: modelFile = pathOfLeaseFile('model') } = given;
   const linked = await checkLinks(artifactFile, modelFile, checkpoint);
   const { artifact, artifactLines, lease, height, round, terms } = linked;
 
@@ -168,7 +168,10 @@ export async function followLinks(artifactFile: string, given: Given): Promise<F
   const links = alignRows([
     ['  model → artifact', `the artifact names the SHA-256 of ${modelFile}, ${shortHex(artifact.model.sha256)}`],
     ['  artifact → lease', `final block ${height} has its hash, ${shortHex(artifact.hash)}, for ${place}`],
-    ['  lease → terms', `the lease commits to the values in ${beside('terms')}, and the artifact agrees with them`],
+    [
+      '  lease → terms',
+      `the lease commits to the values in ${pathOfLeaseFile('terms')}, and the artifact agrees with them`,
+    ],
     ['  lease → consent', checkConsents(readConsents(given), linked, given)],
   ]);
   const lines = [

@@ -21,7 +21,7 @@ const pauseMs = 400;
 const startingMs = 20_000;
 
 /** The requester declines with a word, a colon and a sentence. */
-function explained(error: ChainFailed): Error {
+function explainFailure(error: ChainFailed): Error {
   const refusal = parseRefusal(error.reason);
   if (refusal === undefined) return error;
   const { code, message } = refusal;
@@ -67,7 +67,7 @@ export class Requester {
         if (!(error instanceof ChainFailed)) throw error;
         const isExpected = this.#call.terminal.nowMs() < this.#expectedUntilMs;
         const mayPass = error.reason === 'busy' || (error.reason === 'unreachable' && isExpected);
-        if (!mayPass || !(await this.pause())) throw explained(error);
+        if (!mayPass || !(await this.pause())) throw explainFailure(error);
       }
     }
   }

@@ -36,7 +36,7 @@ const contractFlags = (): Option[] => [
   new Option('--step-gas <n>', 'the gas that the job declares for a step (default: as measured)'),
 ];
 
-const waiting = (seconds: number): Option =>
+const waitOption = (seconds: number): Option =>
   new Option('--timeout <seconds>', 'how long to wait').default(String(seconds));
 
 /** For commands that ask no validator. */
@@ -67,7 +67,7 @@ const postFlags = (): Option[] => [
   ),
   new Option('--queue', 'post it although no provider could take it now'),
   new Option('--name <name>', 'a name for the job; another name posts the same job again'),
-  waiting(120),
+  waitOption(120),
   ...requesterFlags(),
 ];
 
@@ -77,7 +77,7 @@ const modelFlags = (): Option[] => [
   new Option('--test-data <file>', "for a data lease: a CSV file with the product's columns, to score the model on"),
   ...personFlags(),
   new Option('--unfinished', 'take the last model of a job that did not settle'),
-  waiting(600),
+  waitOption(600),
   ...partyFlags(),
 ];
 
@@ -93,7 +93,7 @@ export const postingVerbs = (): Verb[] => [
     usage: 'cancel <job>',
     about: 'end a data lease, or a job after its running lease, and take back the rest of its escrow',
     example: 'JOB',
-    flags: () => [waiting(600), ...requesterFlags()],
+    flags: () => [waitOption(600), ...requesterFlags()],
     load: async () => (await import('./cancel.ts')).cancel,
   },
   {

@@ -21,7 +21,7 @@ interface Told {
   late: NodeOrder[] | undefined;
 }
 
-export class StandingFaults {
+export class FaultsInForce {
   readonly #engine: FaultEngine;
   readonly #nodes: readonly NodeId[];
   readonly #send: (node: NodeId, order: NodeOrder) => void;
@@ -51,8 +51,8 @@ export class StandingFaults {
     return this.#awaited.includes(kind);
   }
 
-  /** What a node that starts now is told. */
-  of(node: NodeId): Standing {
+  /** Returns what a node that starts now is told. Further orders for it are queued until `endStart`. */
+  beginStart(node: NodeId): Standing {
     const told = this.#told.get(node)!;
     const { frames, lasting } = told;
     told.late = [];
@@ -81,7 +81,7 @@ export class StandingFaults {
   }
 
   /** Sends each node its frame faults, if they have changed. */
-  spread(): void {
+  sendFrameFaults(): void {
     for (const node of this.#nodes) {
       const told = this.#told.get(node)!;
       const frames = this.#framesOf(node);
@@ -92,7 +92,7 @@ export class StandingFaults {
   }
 
   /** A node has just started, and is told what has changed meanwhile, in order. */
-  renew(node: NodeId): void {
+  endStart(node: NodeId): void {
     const told = this.#told.get(node)!;
     const { late = [] } = told;
     told.late = undefined;
@@ -110,7 +110,7 @@ export class StandingFaults {
   }
 
   release(fault: string): void {
-    this.spread();
+    this.sendFrameFaults();
     for (const node of this.#nodes) this.#tell(node, { kind: 'release', fault });
   }
 }
