@@ -1,6 +1,6 @@
 /**
  * The commands of the README print what it shows, from the packed package. Those that it shares with the manual run in
- * path.long.test.ts and try-it.long.test.ts.
+ * path.long.test.ts.
  */
 import { expect, test } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -10,8 +10,8 @@ import { ownReadmeCommands } from './shared-commands.ts';
 
 const createReader = prepareReaders();
 
-/** `.ci/run` runs those of npm. The others are in the tests of the guides to Flower and to services. */
-const needsProject = /^npm |npm pack|^npx orrery (?:hunt \. |why$|hunt shop)/u;
+/** `.ci/run` runs those of npm. The others are in the tests of the guides to Flower, services and invitations. */
+const needsProject = /^npm |npm pack|^npx orrery (?:hunt \. |why$|hunt shop|node )/u;
 
 test('README', async () => {
   const reader = createReader(readPages(repositoryRoot).get('README.md')!);

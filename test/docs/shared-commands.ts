@@ -1,12 +1,9 @@
 /** Commands that two pages show. One test runs such a command, and compares its output with both pages. */
 import { repositoryRoot } from '../tidy/sources.ts';
-import { readCommands, readHead, type ShownCommand } from './examples.ts';
+import { readCommands, type ShownCommand } from './examples.ts';
 import { readPages } from './pages.ts';
 
 const pages = readPages(repositoryRoot);
-
-const listHeadLines = (guide: string): string[] =>
-  readHead(pages.get(`docs/${guide}.md`)!).commands.map(({ line }) => line);
 
 /** The first pages of the systems, by their paths below docs without the ending. */
 export const firstPages: readonly string[] = [...pages.keys()].flatMap(
@@ -18,14 +15,13 @@ const ofReadme = readCommands(pages.get('README.md')!).map(({ line, shown }) => 
   shown,
 }));
 const ofStepOne = new Set(readCommands(pages.get('docs/start/break-a-training.md')!).map(({ line }) => line));
-const tried = new Set(firstPages.flatMap(listHeadLines));
 
 /** The commands of the README that path.long.test.ts runs. */
 export const readmeCommandsOfPath: readonly ShownCommand[] = ofReadme.filter(
   ({ line }) => line.startsWith('npx ') && ofStepOne.has(line),
 );
 
-/** The other commands of the README, except those of which try-it.long.test.ts checks all that the README says. */
+/** The other commands of the README. */
 export const ownReadmeCommands: readonly ShownCommand[] = ofReadme.filter(
-  (command) => !readmeCommandsOfPath.includes(command) && !(command.shown.length === 0 && tried.has(command.line)),
+  (command) => !readmeCommandsOfPath.includes(command),
 );
