@@ -1,21 +1,22 @@
 /**
- * Marks by which a later training recognises the rows of a model's data set, also after rows were added, removed or
- * corrected. A model file is shared, so no mark is of one row: each covers a run of consecutive rows, all of which must
- * be known to compute it.
+ * Marks by which a later training recognises the data set of a model, also after rows were appended to it.
+ *
+ * A model file is shared, so each mark covers the whole data set. From a hash of a few rows, somebody who knows most of
+ * their cells could work out the others.
  */
 import * as Schema from 'effect/Schema';
 import { avalanche, hashOfText, ShortHash } from '../../kernel/hashing/short-hash.ts';
 import type { OwnSamples } from './own-samples.ts';
 
-const rowsPerRun = 16;
-const runsMax = 16;
-/** A run with fewer different rows may occur in any data set, and could be guessed. */
-const differentRowsMin = 12;
+/** The features of so many rows enter a mark, so that it costs little for a large data set. All labels enter it. */
+const hashedRowsMax = 1_024;
 
 export const RowMarks = Schema.Struct({
   /** Names the split. Null if the model may have learned from all rows. */
   split: Schema.NullOr(Schema.Int),
-  runs: Schema.Array(Schema.Int),
+  count: Schema.Int,
+  /** Names the first `count` rows. */
+  rows: Schema.Int,
 });
 export type RowMarks = typeof RowMarks.Type;
 
@@ -38,9 +39,14 @@ function makeRowHasher({ shape, readRow, readTexts }: OwnSamples): (row: number)
   };
 }
 
-function markRun(rowHashes: Uint32Array, first: number): number {
+function nameFirstRows(samples: OwnSamples, count: number): number {
+  const hashRow = makeRowHasher(samples);
+  const stride = Math.ceil(count / hashedRowsMax);
   hash.begin();
-  for (let row = first; row < first + rowsPerRun; row += 1) hash.word(rowHashes[row]!);
+  for (let row = 0; row < count; row += 1) {
+    hash.word(samples.labels[row]!);
+    if (row % stride === 0) hash.word(hashRow(row));
+  }
   return hash.end();
 }
 
@@ -54,22 +60,12 @@ function nameSplit({ labels, firstTested, persons, clients }: OwnSamples, seed: 
 
 /** The marks for a model that learns from these samples, which `seed` splits. */
 export function markRows(samples: OwnSamples, seed: number): RowMarks {
-  const hashRow = makeRowHasher(samples);
-  const allRuns = Math.floor((samples.firstTested ?? samples.labels.length) / rowsPerRun);
-  const count = Math.min(runsMax, allRuns);
-  const runs = Array.from({ length: count }, (_, place) => Math.floor((place * allRuns) / count))
-    .map((run) => Uint32Array.from({ length: rowsPerRun }, (_, row) => hashRow(run * rowsPerRun + row)))
-    .filter((rowHashes) => new Set(rowHashes).size >= differentRowsMin);
-  return { split: nameSplit(samples, seed), runs: runs.map((rowHashes) => markRun(rowHashes, 0)) };
+  const count = samples.firstTested ?? samples.labels.length;
+  return { split: nameSplit(samples, seed), count, rows: nameFirstRows(samples, count) };
 }
 
-/** Whether the samples have rows of an earlier model's data set, and Orrery draws another split of them. */
+/** Whether the samples begin with an earlier model's data set, and Orrery draws another split of them. */
 export function splitsMarkedRowsAnew(samples: OwnSamples, seed: number, earlier: RowMarks): boolean {
   if (samples.firstTested !== undefined || earlier.split === nameSplit(samples, seed)) return false;
-  const marks = new Set(earlier.runs);
-  const rowHashes = Uint32Array.from(samples.labels.keys(), makeRowHasher(samples));
-  for (let first = 0; first + rowsPerRun <= rowHashes.length; first += 1) {
-    if (marks.has(markRun(rowHashes, first))) return true;
-  }
-  return false;
+  return earlier.count <= samples.labels.length && earlier.rows === nameFirstRows(samples, earlier.count);
 }

@@ -123,7 +123,11 @@ export function buildMetadata(section: TrainedSection): Metadata {
   const { encoding, rowMarks, hasOtherSplit, startsPersonal = false } = modelProvenance;
   const marksRows = rowMarks !== undefined && (privacy ?? consent) === undefined;
   // A stored section has its keys in another order, which must not change the file.
-  const rows = marksRows && { runs: rowMarks.runs, split: hasOtherSplit === true ? null : rowMarks.split };
+  const rows = marksRows && {
+    count: rowMarks.count,
+    rows: rowMarks.rows,
+    split: hasOtherSplit === true ? null : rowMarks.split,
+  };
   const isNamed = dataset !== undefined && dataset !== 'sites';
   const isBuiltIn = isNamed && ownName(dataset) === undefined && model.name !== 'bowl';
   return {

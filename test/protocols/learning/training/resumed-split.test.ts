@@ -69,7 +69,6 @@ test.each<[string, object, object, boolean]>([
   ['the default seed', {}, { seed: 5 }, false],
   ['a seed of its own', { seed: 5 }, {}, false],
   ['the table before it grew', {}, { dataset: 'csv:grown.csv' }, false],
-  ['the table before its first rows were removed', { dataset: 'csv:grown.csv' }, { dataset: 'csv:later.csv' }, false],
   ['the table before it grew, with test data', {}, { dataset: 'csv:grown.csv', testData: 'other.csv' }, true],
   ['raw features and another seed', { features: 'raw' }, { features: 'raw', seed: 5 }, false],
   ['raw features and the same split', { features: 'raw' }, { features: 'raw' }, true],
@@ -84,7 +83,6 @@ test.each<[string, object, object, boolean]>([
   project.write('other.csv', makeTable(100, 500));
   project.write('visits.csv', visits);
   project.write('grown.csv', makeTable(130));
-  project.write('later.csv', makeTable(100, 23));
   await project.run('first', before);
   await project.run('second', { ...now, start: 'first/model.safetensors' });
   expect('evaluation' in project.readJson('second/metrics.json')).toBe(isScored);
