@@ -46,6 +46,12 @@ export function idleKeysOf(scenario: ResolvedScenario, registry: Registry, root:
   return inOrderOfPlace([...Map.groupBy(found, ({ path }) => path).values()].flatMap((same) => same.slice(0, 1)));
 }
 
+/** The defaults of a project are in the tree too. They belong to the scenario's file, but stand in no line of it. */
+function isWritten(root: SourceNode, path: KeyPath): boolean {
+  const at = nodeAt(root, path)?.at;
+  return at !== undefined && (at.line !== undefined || at.file !== root.at.file);
+}
+
 function applyRule(
   { each, keys, on, why }: IdleKeys,
   base: KeyPath,
@@ -54,7 +60,7 @@ function applyRule(
   root: SourceNode,
 ): Problem[] {
   const warn = (path: KeyPath, value: unknown): Problem[] => {
-    const written = keys.map((key) => [...path, ...splitPath(key)]).filter((key) => nodeAt(root, key) !== undefined);
+    const written = keys.map((key) => [...path, ...splitPath(key)]).filter((key) => isWritten(root, key));
     if (written.length === 0) return [];
     const idleness = why({ ...around, at: (key) => valueAtPath(value, key) }, String(path.at(-1)));
     if (idleness === undefined) return [];

@@ -138,3 +138,10 @@ test('a study warns only of keys that have an effect in no cell', async () => {
   expect(stderr).toContain(warning);
   expect(stderr).not.toContain('smoothing');
 });
+
+test('a default of a Flower project gets no warning, and the same key gets one if the user sets it', async () => {
+  const file = join(repositoryRoot, 'examples', 'settings', 'flower', 'regression.yaml');
+  const listIdle = async (set = {}) => (await scenarioOf(file, { set })).idleKeys.map(({ path }) => path);
+  expect(await listIdle()).toEqual([]);
+  expect(await listIdle({ 'chaos.strength.slow': 5 })).toEqual(['chaos.strength.slow']);
+});

@@ -91,7 +91,9 @@ describe('scenario.schema.json', () => {
 
   it('accepts every shipped scenario, with roles of its own or without, and is named by the others', () => {
     const accepts = check(JSON.parse(readFileSync(schemaFile, 'utf8')) as object);
-    const files = globSync('{scenarios,examples,test/canaries}/**/*.yaml', { cwd: root });
+    // A study and the configurations of nodes are no scenarios.
+    const exclude = ['examples/settings/rules-against-attacks.yaml', 'examples/settings/nodes'];
+    const files = globSync('{scenarios,examples,test/canaries}/**/*.yaml', { cwd: root, exclude });
     expect(files.length).toBeGreaterThan(20);
     for (const file of files) {
       const text = readFileSync(`${root}${file}`, 'utf8');

@@ -20,6 +20,7 @@ const alwaysQuick = [
   'test/end-to-end/tour/',
   'test/end-to-end/loaded-modules.test.ts',
   'test/tidy',
+  'test/scenario/used-keys.test.ts',
   'test/assets/operator/threats.test.ts',
   'test/tools/release/licences.test.ts',
 ];

@@ -424,3 +424,26 @@ describe('the owner', () => {
     expect(ann.context.profile.contacts).toHaveLength(1);
   });
 });
+
+test('a silent session is pinged after limits.pingAfter, and ends 10 s later', () => {
+  const { ann, bob } = friends({ limits: { pingAfter: '3s' } });
+  ann.dial(bob);
+  ann.step((actor) => actor.pass(12_999));
+  expect(ann.numbers.news).toEqual([]);
+  ann.step((actor) => actor.pass(1));
+  expect(ann.numbers.news).toEqual(['bob silent']);
+});
+
+test.each([
+  ['5s', undefined],
+  ['7s', 1],
+])(
+  'with limits.rememberFor %s, a handshake that is replayed after 6 s is refused %s times',
+  (rememberFor, refusals) => {
+    const { net, bob } = friends({ limits: { rememberFor, timeout: '1s' } });
+    bob.hear('eve#1', hello(1));
+    net.pass(6_000);
+    bob.hear('eve#2', hello(1));
+    expect(bob.refused['replayed']).toBe(refusals);
+  },
+);

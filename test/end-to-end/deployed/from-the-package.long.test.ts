@@ -75,7 +75,10 @@ const isModel = (file: string): boolean => readFileSync(join(repositoryRoot, fil
 
 const examplesInPython = ['examples/learning/fedproto.yaml', 'examples/learning/newton.yaml'];
 
-test.for(shipped('examples/**/*.yaml').filter((file) => !examplesInPython.includes(file)))(
+/** test/examples/settings.test.ts runs these. They include a study and the configurations of nodes. */
+const isOfSettings = (file: string): boolean => file.startsWith(join('examples', 'settings'));
+
+test.for(shipped('examples/**/*.yaml').filter((file) => !examplesInPython.includes(file) && !isOfSettings(file)))(
   '%s runs and deploys',
   (file) => expectToRunAndDeploy(projectWithExamples(), file),
 );

@@ -136,3 +136,13 @@ test('a run goes on alike from a start that was saved amid calls', async () => {
     expect([ran.verdict, restored.hashes, restored.calls]).toEqual(['pass', saved.hashes, ran.execution.calls]);
   }
 });
+
+test.each([
+  [true, false],
+  [false, true],
+])('with untilStop: %s, whether clients call after one of their nodes has stopped is %s', async (untilStop, goesOn) => {
+  const faults = [{ id: 'stop', at: '2s', kill: { id: 'store-02' }, restart: '100ms' }];
+  const { calls } = await run({ workload: { until: '4s', every: '200ms', untilStop }, faults });
+  expect(calls.some(({ calledAt }) => calledAt < 2e6)).toBe(true);
+  expect(calls.some(({ calledAt }) => calledAt > 2e6)).toBe(goesOn);
+});

@@ -72,3 +72,12 @@ it.each([
 ])('%o, needed: %s, may fetch 500 bytes: %s', (device, isNeeded, may) => {
   expect([mayFetch(device, policy, 500, isNeeded), mayFetch(device, null, 500, isNeeded)]).toEqual([may, true]);
 });
+
+it.each([
+  [{ declineBelow: '50%' }, unplugged(49), 'declining'],
+  [{ leaveBelow: '15%' }, unplugged(14), 'leaving'],
+  [{ headroom: 10 }, { ...plainDevice, headroomCelsius: 9 }, 'declining'],
+])('the policy %o spares a device that the default does not', (written, device, duty) => {
+  expect(reportAfter(fitReport, device, Schema.decodeSync(DevicePolicyWords)(written)).duty).toBe(duty);
+  expect(reportAfter(fitReport, device, policy).duty).not.toBe(duty);
+});

@@ -26,10 +26,10 @@ export const largeMesh = 'scenarios/festival-without-internet.yaml';
 export const largeSwarm = 'scenarios/peers-come-and-go.yaml';
 
 /**
- * Failures that were kept, and soaks, have tests of their own (test/scenarios/found.test.ts and test/run/soak). The
- * scenarios of real language models need a download.
+ * Failures that were kept, soaks and the examples of settings have tests of their own (test/scenarios/found.test.ts,
+ * test/run/soak and test/examples/settings.test.ts). The scenarios of real language models need a download.
  */
-const setApart = /^scenarios\/(?:found|soaks|models)\//u;
+const setApart = /^(?:scenarios\/(?:found|soaks|models)|examples\/settings)\//u;
 
 /** Paths of the files that match, from the root of the project, in the order of their names. */
 export function scenarioFiles(...patterns: readonly string[]): readonly string[] {

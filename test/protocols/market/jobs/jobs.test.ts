@@ -260,3 +260,24 @@ test('a full block raises the base fee, which is burned, and quiet blocks lower 
   market.until(market.height + 3);
   expect(market.events('base-fee-moved').map(({ baseFee }) => baseFee)).toEqual([900, 800]);
 });
+
+/** How many of 20 offers go to a worker that has settled one job, beside a newcomer with nine times its stake. */
+function countOffersToVeteran(reputationWeight: number): number {
+  const market = new TestMarket({ probationLeases: 1, reputationWeight }, 2, [], { reputationTier: 1 });
+  const settled = market.revealed();
+  market.calls(['ann', 'ben'].map((name) => [name, { type: 'attest', job: settled, lease: 1, finding: 'sound' }]));
+  market.call('sponsor', { type: 'approve', job: settled, lease: 1 });
+  market.call('wil', market.joinAsWorker('wil', { stake: 900_000 }));
+
+  const offered = Array.from({ length: 20 }, () => {
+    const job = market.funded({ steps: 1, reward: 100 });
+    const { worker } = market.job(job).offer!;
+    market.call('sponsor', { type: 'cancel', job });
+    return worker;
+  });
+  return offered.filter((worker) => nameOf(worker) === 'wen').length;
+}
+
+test('reputationWeight gives a worker with a reputation more offers', () => {
+  expect(countOffersToVeteran(100)).toBeGreaterThan(countOffersToVeteran(0) + 4);
+});

@@ -92,3 +92,9 @@ test('a genesis refuses rates under which cheating pays, and funds the nodes of 
     ledgerSection.undeployable!(sectionOf({ market: { allowProfitableCheating: true } }), { validator: 4 }),
   ).toContain('for studies');
 });
+
+test('an auditor needs the stake auditorStakeMin', () => {
+  const market = new TestMarket({ auditorStakeMin: 15_000 });
+  const refusals = [14_999, 15_000].map((stake) => market.refuses('cat', market.joinAsAuditor('cat', stake)));
+  expect(refusals).toEqual(['stakeTooLow', undefined]);
+});
