@@ -66,7 +66,7 @@ export interface RealRoundsWatch {
   readonly hasEnough: AbortSignal;
   /**
    * Returns the worst case, or why none was found. If `readSeconds` reads the processor time, a costly rule gets fewer
-   * trials.
+   * trials. That clock limits only a user's rule, because the work of a built-in rule is counted.
    */
   search(readSeconds?: () => number): WorstCase | string;
 }

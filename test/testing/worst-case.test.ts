@@ -5,6 +5,7 @@ import { searchWorstCase } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { bindRule } from '../../src/apps/learning/worst-case/drawn-rules.ts';
 import { summarizeSearch } from '../../src/apps/learning/worst-case/summary.ts';
+import { withWorkClock } from '../../src/apps/learning/worst-case/work-clock.ts';
 import { searchRule } from '../../src/ml/attacks/worst-case/search.ts';
 import { flatScenario } from '../actors/learning/own-roles/runs.ts';
 
@@ -143,6 +144,21 @@ test('a costly rule gets fewer trials, and the summary says so', () => {
   const { result } = searchRule({ ...counts, bindToDrawn, readSeconds, roundsInRow: 1, real: [] });
   expect(result.trials).toBeLessThan(result.trialsWanted / 10);
   expect(summarizeSearch(result, { ...counts, title: 'median' }).summary.at(-1)).toMatch(/^The rule is costly/u);
+});
+
+test('the trials of a costly built-in rule follow from its work, and not from the speed of the machine', () => {
+  const rule = { name: 'caf', byzantine: 3 } as const;
+  // The median stands in for the costly rule, which keeps this test short.
+  const bindToDrawn = bindRule({ name: 'median', byzantine: 3 });
+  const countTrials = (secondsPerReading: number): number => {
+    let seconds = 0;
+    const readSeconds = () => (seconds += secondsPerReading);
+    const searched = { workers: 15, attackers: 3, roundsInRow: 1, real: [], readSeconds, bindToDrawn };
+    const { result } = searchRule(withWorkClock(searched, rule));
+    expect(result.trials).toBeLessThan(result.trialsWanted);
+    return result.trials;
+  };
+  expect(countTrials(1e-9)).toBe(countTrials(1));
 });
 
 test('a scenario of own roles is searched on its real rounds too', async () => {

@@ -11,6 +11,7 @@ import type { RuleSearch, RuleSetting, RealRoundsWatch, WorstCase } from '../../
 import { bindFunction, bindRule } from './drawn-rules.ts';
 import { RealRounds, roundsInRowMax } from './real-rounds.ts';
 import { summarizeSearch } from './summary.ts';
+import { withWorkClock } from './work-clock.ts';
 
 const workersMax = 1_000;
 
@@ -81,7 +82,10 @@ function searchTraining(training: Training, rounds: RealRounds, readSeconds?: ()
     .filter(({ updates, result }) => updates.length > 2 * attackers && result.length === dimensions)
     .map(({ updates, past, applyAgain }) => ({ updates, past, apply: applyAgain }));
   const roundsInRow = Math.min(roundsInRowMax, Math.max(countRounds(scenario.sections, registry), real.length));
-  const search = searchRule({ workers, attackers, real, roundsInRow, readSeconds, bindToDrawn: bindRule(rule) });
+  const searched = { workers, attackers, real, roundsInRow, readSeconds, bindToDrawn: bindRule(rule) };
+  // Only the processor's clock can tell the cost of a user's code.
+  const isCounted = readSeconds !== undefined && rule.name !== 'file';
+  const search = searchRule(isCounted ? withWorkClock(searched, rule) : searched);
   return search.ok ? summarizeSearch(search.result, { workers, attackers, title: titleOf(rule) }) : search.reason;
 }
 
