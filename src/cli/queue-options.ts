@@ -9,7 +9,7 @@ export function parseDuration(text: string): number {
   return us / 1_000;
 }
 
-/** Limits for the time after which a silent worker counts as gone, from analysis/queue/batch-queue. */
+/** Limits for the time after which a silent worker counts as gone. pg-boss allows no heartbeat below the minimum. */
 const takeOverMs = { min: 10_000, max: 3_600_000 } as const;
 
 function parseTakeOver(text: string): number {

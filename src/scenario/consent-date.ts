@@ -6,12 +6,12 @@
  */
 import type { SectionDefinition } from '../authoring/protocols/define.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { omitKeys } from '../kernel/collections/maps.ts';
 import { consentDateIn } from '../kernel/consent-date.ts';
 import { isoTextOf } from '../kernel/time.ts';
 import { isRecord } from '../kernel/values/rich-values.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { omitKeys } from './stored/kept-defaults.ts';
 import { withEdits } from './stored/rewrite.ts';
 import { nodeAt, type SourceNode } from './text/source.ts';
 

@@ -7,7 +7,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, test } from 'vitest';
-import { decodeEntryText, type RunKey } from '../../src/analysis/results/entry.ts';
+import { decodeEntry, type RunKey } from '../../src/analysis/results/entry.ts';
 import { Ledger } from '../../src/analysis/results/ledger.ts';
 import { toHex } from '../../src/kernel/encoding/bytes.ts';
 import { readJournal } from '../../src/live/node/storage/journal-reader.ts';
@@ -138,7 +138,7 @@ describe('a ledger', () => {
 test('results in the tables of a queue are understood', () => {
   const tables = readFileSync(join(storedProject(), 'queue', 'tables.sql'), 'utf8');
   const rows = tables.matchAll(/^INSERT INTO orrery_hunt\.results .*?'(\{.*\})'/gmu);
-  const entries = [...rows].map(([, entry]) => decodeEntryText(entry!.replaceAll("''", "'")));
+  const entries = [...rows].map(([, entry]) => decodeEntry(JSON.parse(entry!.replaceAll("''", "'"))));
   expect(entries.map(({ seed }) => seed)).toEqual([1, 2, 3, 4]);
 });
 

@@ -1,6 +1,6 @@
 /** What a parameter server knows, and what it does at each event. Its chart is in server.ts. */
-import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';

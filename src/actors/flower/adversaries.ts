@@ -8,20 +8,19 @@ import {
   type FileAdversaryMaker,
   type AdversaryReaction,
 } from '../../authoring/actors/adversaries/define.ts';
-import { compute, observe, type IssuedCommand } from '../../authoring/actors/define.ts';
+import { compute, type IssuedCommand } from '../../authoring/actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { weakenedKind } from '../../kernel/verdicts/notes.ts';
 import type { Weakening } from '../../ml/attacks/forge.ts';
 import { forgeReplyTask, type ForgeResult } from '../../protocols/flower/forge-task.ts';
 import type { FlowerMessage, Instruction } from '../../protocols/flower/messages.ts';
 import { flowerOptionsOf } from '../../protocols/flower/options.ts';
 import type { ClientInput, ClientResult } from '../../protocols/flower/tasks.ts';
 import { attackByFile } from '../learning/adversaries/attack-file.ts';
-import { declareOptions, makeRankField, readAttackName, type Forgery } from '../learning/adversaries/forger.ts';
+import { declareOptions, makeRankField, noteWeakening, type Forgery } from '../learning/adversaries/forger.ts';
 import { forgeryKinds } from '../learning/adversaries/forgery-kinds.ts';
 
 const alone = { roles: ['supernode'], tap: 'own', overhears: [], copies: 1 } as const;
@@ -78,9 +77,8 @@ function beginForging(memory: Forger, isPatient: boolean): AdversaryReaction<For
   };
 }
 
-function noteWeakening({ input, instruction }: Forger, weakening: Weakening): AdversaryCommand {
-  const attack = readAttackName(input['attack'] as ValueMap);
-  return observe(weakenedKind, { attack, round: instruction!.round, ...weakening });
+function noteWeakReply({ input, instruction }: Forger, weakening: Weakening): AdversaryCommand {
+  return noteWeakening({ attack: input['attack'] as ValueMap }, instruction!.round, weakening);
 }
 
 function noteReply(memory: Forger, event: InputEvent): AdversaryReaction<Forger> {
@@ -92,13 +90,13 @@ function noteReply(memory: Forger, event: InputEvent): AdversaryReaction<Forger>
 
   // A node may be dead or not sampled, so only a later reply shows that the attacker has not waited long enough.
   const detail = `its patience ended before it overheard the reply of ${from}`;
-  return { memory: { ...next, forgedUs: null }, say: [noteWeakening(memory, { cause: 'partial knowledge', detail })] };
+  return { memory: { ...next, forgedUs: null }, say: [noteWeakReply(memory, { cause: 'partial knowledge', detail })] };
 }
 
 /** Gives the node the forged result, or the honest one if nothing could be forged. */
 function finishForging(memory: Forger, event: InputEvent): AdversaryReaction<Forger> {
   const held = memory.held!;
-  const note = (weakening: Weakening): AdversaryCommand => noteWeakening(memory, weakening);
+  const note = (weakening: Weakening): AdversaryCommand => noteWeakReply(memory, weakening);
   const unchanged = { memory: { ...memory, held: null, isForging: false }, give: [{ copy: 0, event: held }] };
   if (event.type !== 'computed') {
     const detail = `it sent its honest reply: ${String(event['reason'])}`;

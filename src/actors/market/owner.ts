@@ -5,6 +5,7 @@
  */
 import { defineRole } from '../../authoring/actors/define.ts';
 import type { Value } from '../../kernel/codec.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
@@ -70,7 +71,6 @@ import {
 import { finishIntentSave, leavingRecord } from './party/leaving.ts';
 import { paymentLabel, payments } from './party/payments.ts';
 import { partyRecovery } from './party/recovery.ts';
-import { withoutEntry } from './party/state.ts';
 
 /** How often the pause after a refused call may double. */
 const doublingsMax = 6;
@@ -118,7 +118,7 @@ function sendDueCall(step: ChainStep, own: Own<OwnerState>, dues: readonly (DueC
 
 function finishCall(step: ChainStep, own: Own<OwnerState>, reason: string | null): void {
   const { ordered, refused, offers, leases, account } = own.state;
-  own.set({ ordered: '', endedAt: step.height, refused: withoutEntry(refused, ordered) });
+  own.set({ ordered: '', endedAt: step.height, refused: omitKey(refused, ordered) });
   if (reason === null || !(ordered in offers || ordered in leases || ordered === account)) return;
   const times = Math.min(doublingsMax, (refused[ordered]?.times ?? -1) + 1);
   own.set({ refused: { ...refused, [ordered]: { reason, times, until: step.context.ticks + (1 << times) } } });

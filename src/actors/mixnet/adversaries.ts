@@ -7,7 +7,7 @@ import {
   type AdversaryDefinition,
 } from '../../authoring/actors/adversaries/define.ts';
 import { observe, send, type IssuedCommand } from '../../authoring/actors/define.ts';
-import { omitKey } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import { choose, type Dice } from '../../kernel/draws.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';

@@ -3,8 +3,8 @@
  * mixes.
  */
 import { periodMs } from '../../authoring/actors/delays.ts';
-import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import type { Value } from '../../kernel/codec.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { expand, exponential, uniform, type Dice } from '../../kernel/draws.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';

@@ -1,5 +1,5 @@
 /** The letters of a client that need a reply, and the queue in which they and replies wait for their turn. */
-import { omitKey } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
 import { forgetReplies, wrapAnswer, wrapLetter, type Wrapping } from '../../protocols/mixnet/packet-acts.ts';
 import { wrapPrivate } from '../../protocols/mixnet/private-acts.ts';

@@ -1,7 +1,7 @@
 /** The operation `send` of a mix client. Each part of the message is a letter of the outbox. */
-import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import { outcomeUnknown } from '../../authoring/actors/handlers/operations.ts';
 import { tooLong } from '../../authoring/protocols/own-messages.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { messageBytesMax, partCount, saysWhole, withIndex } from '../../protocols/mixnet/parts.ts';

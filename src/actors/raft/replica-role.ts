@@ -12,7 +12,7 @@ import {
   addAdviceToError,
   makeFieldsError,
 } from '../../authoring/actors/handlers/mistakes.ts';
-import { makeSpeaker, omitKey, type Speaker } from '../../authoring/actors/handlers/node.ts';
+import { makeSpeaker, type Speaker } from '../../authoring/actors/handlers/node.ts';
 import { splitInvariants } from '../../authoring/actors/handlers/property.ts';
 import {
   checkProtocol,
@@ -27,6 +27,7 @@ import {
 import { defineProtocol, type ProtocolDefinition } from '../../authoring/protocols/define.ts';
 import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { anObject, checkAnswer } from '../../kernel/user-code/user-calls.ts';

@@ -6,9 +6,9 @@
  * the server's own machine, where the registrar is.
  */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
-import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import { role } from '../../authoring/actors/handlers/role.ts';
 import type { Value } from '../../kernel/codec.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
 import type { Micros } from '../../kernel/time.ts';

@@ -1,5 +1,5 @@
 /** A session at either end: its numbered pieces, and the flows that they carry. It knows nothing of links. */
-import { omitKey } from '../../authoring/actors/handlers/node.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import { limits } from '../../kernel/limits.ts';
 import { privateHandle } from '../../kernel/vault.ts';
 import { keepContent, type Content } from '../../protocols/tunnels/tunnel/acts.ts';

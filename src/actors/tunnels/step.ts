@@ -2,9 +2,10 @@
  * One step of either end. It collects what the step sends and erases, and hands that to the vault when the step is
  * over.
  */
-import { omitKey, type RoleNode } from '../../authoring/actors/handlers/node.ts';
+import { type RoleNode } from '../../authoring/actors/handlers/node.ts';
 import { forgetEntries } from '../../crypto/acts.ts';
 import type { Value } from '../../kernel/codec.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import {

@@ -3,8 +3,8 @@
  * serve a live owner. The server ends a flow only after the client has, so a client that reads the end knows that both
  * directions are complete.
  */
-import { omitKey } from '../../authoring/actors/handlers/node.ts';
 import type { Value } from '../../kernel/codec.ts';
+import { omitKey } from '../../kernel/collections/maps.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { digestContents, digestOf } from '../../protocols/tunnels/tunnel/acts.ts';
 import { weightOf } from '../../protocols/tunnels/tunnel/delivery.ts';

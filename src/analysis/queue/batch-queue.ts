@@ -39,12 +39,6 @@ export interface BatchQueueOptions {
  */
 export const attemptsMax = 10;
 
-/**
- * How long a worker may be silent before its batches go to other workers. The minimum is the shortest heartbeat that
- * pg-boss allows.
- */
-export const takeOverSeconds = { min: 10, max: 3_600 } as const;
-
 /** Interval between a worker's heartbeats: short enough for the minimum takeover time. */
 export const heartbeatMs = 2_500;
 

@@ -140,7 +140,7 @@ const LedgerRow = Schema.Struct({
 export type LedgerRow = typeof LedgerRow.Type;
 
 const decodeRow = Schema.decodeUnknownSync(LedgerRow, { onExcessProperty: 'error' });
-const decodeEntry = Schema.decodeUnknownSync(LedgerEntry, { onExcessProperty: 'error' });
+export const decodeEntry = Schema.decodeUnknownSync(LedgerEntry, { onExcessProperty: 'error' });
 
 /** The entry of a row. Throws when the row is not what a ledger of this version holds. */
 export function entryOfRow(row: unknown): LedgerEntry {
@@ -160,9 +160,4 @@ export function rowOfEntry(entry: LedgerEntry): LedgerRow {
   const evidence = entry.evidence === undefined ? null : JSON.stringify(entry.evidence);
   const curves = entry.curves === undefined ? null : JSON.stringify(entry.curves);
   return { ...entry, evidence, curves, ...(toJson as Record<(typeof jsonFields)[number], string>) };
-}
-
-/** The entry of a JSON text, as it comes from elsewhere. Throws for anything else. */
-export function decodeEntryText(text: string): LedgerEntry {
-  return decodeEntry(JSON.parse(text) as unknown);
 }

@@ -2,6 +2,7 @@
  * Lets a built-in protocol gain observations and measures without breaking a user's protocol that already has their
  * names. The built-in protocol lists them as `optionalNames`, and leaves such a name to the other protocol.
  */
+import { omitKeys } from '../../kernel/collections/maps.ts';
 import type { ProtocolDefinition } from './define.ts';
 
 type WithNames = Partial<Pick<ProtocolDefinition, 'records' | 'measures' | 'optionalNames'>>;
@@ -12,7 +13,7 @@ export function omitOptionalNames<Owner extends WithNames>(owner: Owner): Owner 
   if (optionalNames === undefined) return owner;
   return {
     ...owner,
-    records: Object.fromEntries(Object.entries(records).filter(([kind]) => !optionalNames.records.includes(kind))),
+    records: omitKeys(records, optionalNames.records),
     measures: measures.filter(({ name }) => !optionalNames.measures.includes(name)),
   };
 }

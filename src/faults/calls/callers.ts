@@ -12,6 +12,7 @@ import {
   type CallerSession,
 } from '../../authoring/protocols/http-callers.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { pickKeys } from '../../kernel/collections/maps.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { CallWorld } from './call-world.ts';
 import { pickOf } from './drawn-values.ts';
@@ -85,7 +86,7 @@ export class Callers {
     const listMissingFields = (ids: Ids): string[] => needs.filter((field) => field in ids && !(field in input));
     // Each pass takes the record that fills the most fields, so that a comment's id comes with the id of its article.
     for (;;) {
-      const chosenIds = Object.fromEntries(Object.entries(input).filter(([field]) => needs.includes(field)));
+      const chosenIds = pickKeys(input, needs);
       const fitting = usableIds.filter((ids) => agree(ids, chosenIds));
       const mostFilled = Math.max(0, ...fitting.map((ids) => listMissingFields(ids).length));
       if (mostFilled === 0) return input;

@@ -8,6 +8,7 @@
 import { isClientError, isLoginFailure, readStatus } from '../../authoring/protocols/http-callers.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { omitKeys } from '../../kernel/collections/maps.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
@@ -309,7 +310,7 @@ export class Probes {
 
   #withoutIds(probe: Probe, input: ValueMap): ValueMap {
     const { needs = [] } = this.#callers.traitsOf(probe) ?? {};
-    return Object.fromEntries(Object.entries(input).filter(([field]) => !needs.includes(field)));
+    return omitKeys(input, needs);
   }
 
   #withNewestIds(probe: Probe, input: ValueMap): ValueMap {

@@ -107,13 +107,6 @@ export class CanonicalWriter implements EncoderTarget {
     return this.endAt(this.end + 4);
   }
 
-  /**
-   * A number of 32 bits in place of four bytes that were written before, the first of them at `position` since `begin`.
-   */
-  uint32At(position: number, value: number): void {
-    this.numbers.setUint32(this.#start + position, value, true);
-  }
-
   /** Gives a hash what was written behind the first `position` bytes since `begin`. */
   feed(hash: ShortHash, position: number): ShortHash {
     return hash.bytes(this.numbers, this.#start + position, this.end);

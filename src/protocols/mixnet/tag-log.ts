@@ -5,6 +5,7 @@
  * grow with the number of tags. No tag expires: a key's tags are removed together, after the key has been erased.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
+import { pickKeys } from '../../kernel/collections/maps.ts';
 import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 
 /**
@@ -101,7 +102,7 @@ export function keepKeys(
   const removed = gone.flatMap((key) =>
     Array.from({ length: log.keys[key]!.page + 1 }, (_, page) => recordOf(key, page)),
   );
-  const keys = Object.fromEntries(Object.entries(log.keys).filter(([key]) => kept.includes(key)));
+  const keys = pickKeys(log.keys, kept);
   const changed = Object.fromEntries(
     Object.entries(log.changed).filter(([record]) => kept.includes(pageOf(record)!.key)),
   );

@@ -12,6 +12,7 @@ import type { DefaultsInput } from '../../authoring/protocols/sections/section-d
 import { sha256Pure } from '../../crypto/digest.ts';
 import { assert } from '../../kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
+import { omitKeys } from '../../kernel/collections/maps.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
@@ -38,9 +39,6 @@ export type KeptDefaults = {
   readonly settings?: string;
   readonly values?: Readonly<Record<string, ValueMap>>;
 };
-
-export const omitKeys = (words: ValueMap, keys: readonly string[]): ValueMap =>
-  Object.fromEntries(Object.entries(words).filter(([key]) => !keys.includes(key)));
 
 function wordsAt(root: SourceNode, key: string): ValueMap {
   const node = nodeAt(root, [key]);

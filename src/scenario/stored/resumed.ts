@@ -4,6 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import type { SectionDefinition } from '../../authoring/protocols/define.ts';
 import { checkpointScenarioFile, type CheckpointDefinition } from '../../authoring/protocols/results/checkpoints.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
+import { omitKeys, pickKeys } from '../../kernel/collections/maps.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { parseJson } from '../../kernel/values/plain-values.ts';
@@ -15,7 +16,7 @@ import { withDefaults } from '../text/overrides.ts';
 import { nodeAt, parseSource, plainValue, withoutKey, type SourceNode } from '../text/source.ts';
 import { youngerKey } from '../top-level-keys.ts';
 import { firstEdition, lastEdition, readEdition } from './edition.ts';
-import { encodeSection, keepKeysOf, listUnwritten, omitKeys, type KeptDefaults } from './kept-defaults.ts';
+import { encodeSection, keepKeysOf, listUnwritten, type KeptDefaults } from './kept-defaults.ts';
 import { rewriteStored } from './rewrite.ts';
 
 export interface ResumeRequest extends ResolveOptions {
@@ -39,9 +40,6 @@ export interface Resumed {
   /** Whether the checkpoint is the last of a run that has reached its end. */
   readonly isFinished: boolean;
 }
-
-const pickKeys = (words: ValueMap, keys: readonly string[]): ValueMap =>
-  Object.fromEntries(Object.entries(words).filter(([key]) => keys.includes(key)));
 
 /** The folder of the run that a checkpoint belongs to. */
 export const runOfCheckpoint = (folder: string): string => folder.replace(/[/\\]checkpoints[/\\]\d+$/u, '');

@@ -35,11 +35,6 @@ interface StoredRecord {
 export interface UnsettledSave {
   readonly writes: readonly Write[];
   readonly revision: number;
-  /**
-   * Whether its tombstones go once the judge knows of them. Those of a plain `save` stay, because every
-   * `world-restored` of the pinned traces lists them.
-   */
-  readonly dropsTombstones: boolean;
   readonly acknowledged: boolean;
   /** The id of the `lyingSync` fault under which the save was acknowledged but not stored; empty if there was none. */
   readonly lie: string;
@@ -113,8 +108,7 @@ export class Disk {
     const answerAt = this.#nextFree;
     const isFull = fault.full === true && writes.length > 0;
     const failed = command.refused ?? (isFull ? 'diskFull' : this.#capacityError(writes));
-    const dropsTombstones = command.changes !== undefined;
-    if (failed === '') this.#queue({ writes, revision, dropsTombstones, acknowledged: false, lie: '' });
+    if (failed === '') this.#queue({ writes, revision, acknowledged: false, lie: '' });
     return { revision, answerAt, failed };
   }
 
@@ -179,18 +173,19 @@ export class Disk {
   acknowledge(revision: number, lie: string): UnsettledSave {
     const save = this.#unsettled.get(revision);
     assert(save !== undefined, () => `save ${revision} is acknowledged but unknown`);
-    const { writes, dropsTombstones } = save;
-    this.#unsettled.set(revision, { writes, revision, dropsTombstones, acknowledged: true, lie });
+    const { writes } = save;
+    this.#unsettled.set(revision, { writes, revision, acknowledged: true, lie });
     this.isUnused = false;
     // An honest acknowledgement flushes everything before it.
     if (lie === '') for (const flushed of this.#takeUpTo(revision)) this.#settle(flushed);
     return save;
   }
 
-  #settle({ writes, revision, dropsTombstones, acknowledged }: UnsettledSave): void {
+  #settle({ writes, revision, acknowledged }: UnsettledSave): void {
     for (const write of writes) {
       this.#write(write, revision);
-      if (write.value !== null || !dropsTombstones) continue;
+      if (write.value !== null) continue;
+      // The judge needs a tombstone only until it knows of the removal.
       if (acknowledged) this.#records.delete(write.key);
       else this.#unreported.push(write.key);
     }

@@ -3,7 +3,6 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { planScenario } from '../../../src/analysis/hunt/plan.ts';
-import { takeOverSeconds } from '../../../src/analysis/queue/batch-queue.ts';
 import { QueueLink } from '../../../src/analysis/queue/link.ts';
 import { queuedWork } from '../../../src/analysis/queue/served-work.ts';
 import { codeId } from '../../../src/scenario/identity.ts';
@@ -29,7 +28,7 @@ test('hunt-worker: a queued seed is run, and its result is delivered', async () 
   const planned = await planScenario('ping.yaml', { overrides: [], seeds, systems, dataFolder: undefined });
   if (planned.kind === 'refused') throw new Error(JSON.stringify(planned.problems));
   const work = queuedWork(codeId(), planned.scenario, shell.folder);
-  await withQueue(({ queue }) => queue.send([{ version: 1, work, repeats: false, seeds }], takeOverSeconds.max));
+  await withQueue(({ queue }) => queue.send([{ version: 1, work, repeats: false, seeds }], 3_600));
 
   const summary = await shell.run(`hunt-worker --queue ${address} --once --jobs 1 --run-seconds 600`);
   expect(summary).toContain('worker=done batches=1 runs=1 undelivered=0');

@@ -1,10 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { TaskRefused } from '../../../src/kernel/node/tasks.ts';
-import { attacks, type Attack } from '../../../src/ml/attacks/attack.ts';
+import type { Attack } from '../../../src/ml/attacks/attack.ts';
 import { forgeUpdate, type Knowledge } from '../../../src/ml/attacks/forge.ts';
 import { coordinateMax, isMergeable, UpdateRefused } from '../../../src/ml/merging/merge.ts';
 import { expectNear, honestFive } from '../rules/known-vectors.ts';
+import { attacks } from './usual-attacks.ts';
 
 const own = Float32Array.of(1, -2, 0.5);
 const everything: Knowledge = {

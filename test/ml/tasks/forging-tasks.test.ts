@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import { TaskRefused } from '../../../src/kernel/node/tasks.ts';
 import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
-import { attacks } from '../../../src/ml/attacks/attack.ts';
 import { encodeDataset } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { learningTasks } from '../../../src/ml/tasks/tasks.ts';
+import { attacks } from '../attacks/usual-attacks.ts';
 import { makeStore, runTask } from '../federation.ts';
 
 const store = makeStore();

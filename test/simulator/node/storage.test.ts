@@ -199,7 +199,7 @@ describe('a disk', () => {
     expect(run.hits('disk')).toBe(20);
   });
 
-  test('forgets a removed record and remembers that it was removed', () => {
+  test('forgets a removed record, and keeps no tombstone once the removal is acknowledged', () => {
     const lives = [
       [
         { afterMs: 10, commands: [save('key-1', 1), save('key-2', 2)] },
@@ -208,7 +208,8 @@ describe('a disk', () => {
     ];
     const run = kept({ lives }, { faults: [kill(100_000)] });
     expect(restored(run).records).toEqual({ 'key-2': 2 });
-    expect(run.of('world-restored')[0]!.data).toMatchObject({ removed: { 'key-1': 3 }, revisions: { 'key-2': 2 } });
+    const { removed, revisions } = run.of('world-restored')[0]!.data;
+    expect({ removed, revisions }).toEqual({ removed: {}, revisions: { 'key-2': 2 } });
   });
 
   test('keeps its promises at whatever moment the node dies', () => {

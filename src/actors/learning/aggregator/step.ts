@@ -31,7 +31,7 @@ export type AggregatorStep = CopyingStep<AggregatorContext, AggregatorMessage, A
 export type EventOf<Type extends AggregatorEvent['type']> = Extract<AggregatorEvent, { type: Type }>;
 
 /** Makes the actions of the chart from handlers. */
-export const { action: actionOf, actions: actionsOf } = stepActions(
+export const { actions: actionsOf } = stepActions(
   (context: AggregatorContext, event: AggregatorEvent): AggregatorStep => new CopyingStep(context, stampOf(event)),
 );
 

@@ -4,6 +4,7 @@
  * the round ends.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
@@ -23,7 +24,6 @@ import { definePart, type Happened, type Own } from '../../chain/client/part.ts'
 import { read } from '../../chain/client/reader.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, placeAction } from '../../chain/client/wallet.ts';
-import { withoutEntry } from '../party/state.ts';
 
 /** The record of an audit: a proved entry with its height, and the files that have passed the check. */
 type Stored = { readonly lease: DataLease; readonly provedAt: number; readonly files: RoundFiles | null };
@@ -100,7 +100,7 @@ function takeLease(step: ChainStep, own: Own<State>, id: Digest, lease: DataLeas
 
   if (before?.files) step.save(recordPrefix + id, null);
   if (hasSeat) putAudit(own, { ...unbegun, lease, provedAt: step.height, files: null });
-  else own.set({ audits: withoutEntry(own.state.audits, id) });
+  else own.set({ audits: omitKey(own.state.audits, id) });
 }
 
 /**

@@ -3,6 +3,7 @@
  * several products. The ledger sees only an ordinary lease of each product, whose terms name the joint lease.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
@@ -11,7 +12,6 @@ import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { CommonModel } from '../../../protocols/market/joint-leases/merge.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
-import { withoutEntry } from '../party/state.ts';
 import { allHeld, slotsByAge, type CheckedRound, type HeldLease, type LeasingState } from './state.ts';
 
 /** One of the products that the user named. */
@@ -104,7 +104,7 @@ export function addJoint(own: Own<LeasingState>, call: string, joint: Joint): vo
 
 export function eraseJoint(step: ChainStep, own: Own<LeasingState>, id: Digest): void {
   for (const turn of slotsByAge(own.state.joints![id]!)) step.save(recordOf(id, turn), null);
-  own.set({ joints: withoutEntry(own.state.joints!, id) });
+  own.set({ joints: omitKey(own.state.joints!, id) });
 }
 
 export function changeJoint(own: Own<LeasingState>, id: Digest, changes: Partial<HeldJoint>): void {

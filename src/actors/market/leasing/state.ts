@@ -3,6 +3,7 @@
  * the disk, because a crash can tear the one that is being written.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -16,7 +17,6 @@ import type { LeaseReport } from '../../../protocols/market/data-leases/operatio
 import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
-import { withoutEntry } from '../party/state.ts';
 import type { HeldJoint } from './joint-state.ts';
 
 export type LeaseProof = Omit<ProofGiven, 'kind'>;
@@ -164,7 +164,7 @@ function makeRoom(step: ChainStep, own: Own<LeasingState>): void {
   const oldest = single.find((held) => hasLeaseEnded(held.kept) && isOnDisk(held) && held.checking === null);
   if (all.length < heldMax || oldest === undefined) return;
   for (const turn of slotsByAge(oldest)) step.save(recordOf(oldest.kept.id, turn), null);
-  own.set({ held: withoutEntry(own.state.held, oldest.kept.id) });
+  own.set({ held: omitKey(own.state.held, oldest.kept.id) });
 }
 
 /** Adds a new lease. A request that the ledger declined leaves its id to the next one, which takes over its slots. */

@@ -1,4 +1,5 @@
 /** An owner follows each lease by its proofs, and hands the work of its status to requests.ts or rounds.ts. */
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { checkDeliveryTask, type Checked } from '../../../protocols/market/data-leases/delivery.ts';
@@ -13,7 +14,6 @@ import { parseTaskFailure } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
-import { withoutEntry } from '../party/state.ts';
 import { storeCommonModel } from './joint.ts';
 import { prepareLeaseAcceptance } from './requests.ts';
 import { finishCheck, hasLostDelivery } from './results.ts';
@@ -86,7 +86,7 @@ function handleTaskFailure(
   }
 
   // The device may recover. Without a run, the owner asks for the terms and plans again.
-  if (isPlanning) own.set({ runs: withoutEntry(own.state.runs, id) });
+  if (isPlanning) own.set({ runs: omitKey(own.state.runs, id) });
   else postponeWork(step, own, id);
 }
 

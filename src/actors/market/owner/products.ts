@@ -1,5 +1,6 @@
 /** Keeps an owner's products on the chain equal to its offers and to the persons that it may use. */
 import { encode } from '../../../kernel/codec.ts';
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { forbidsLeases, namedPersonColumn } from '../../../ml/data/sites/site-policy.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
@@ -16,7 +17,6 @@ import {
 import { limitOfPolicy } from '../../../protocols/market/home/policy.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
-import { withoutEntry } from '../party/state.ts';
 import { describeRequest, lacksApproval, listPlanned } from './approvals.ts';
 import { mayTrade, stakingCall } from './stake.ts';
 import { answerWhenSaved, idsOf, offersKey, stockOf, surveyOfProduct, type DueCall, type OwnerState } from './state.ts';
@@ -111,7 +111,7 @@ export function takeProductOffer(
   const others = idsOf(offers).filter((other) => other !== id && !offers[other]!.isWithdrawn);
   if (!isWithdrawn && others.length >= productsOfOwnerMax) return step.decline(call, 'tooManyProducts');
   const offer = { ...offerDefaults, purpose: null, ...offers[id], ...changes, name, price, isWithdrawn };
-  own.set({ offers: { ...offers, [id]: offer }, survey: null, refused: withoutEntry(refused, id) });
+  own.set({ offers: { ...offers, [id]: offer }, survey: null, refused: omitKey(refused, id) });
   answerWhenSaved(own, call, offersKey, { product: id });
 }
 

@@ -1,12 +1,12 @@
 /** What an owner remembers of each lease: its training, and whether it will end the lease. */
 import { assert } from '../../../kernel/assert.ts';
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
-import { withoutEntry } from '../party/state.ts';
 import { finishWork, markChanged, runPrefix, type LeaseRun, type OwnerState, type ProvedAt } from './state.ts';
 
 /**
@@ -55,10 +55,10 @@ export function forgetLease(own: Own<OwnerState>, id: Digest): void {
   if (id in runs) markChanged(own, runPrefix + id);
 
   own.set({
-    runs: withoutEntry(runs, id),
-    leases: withoutEntry(leases, id),
-    stops: withoutEntry(stops, id),
-    refused: withoutEntry(refused, id),
+    runs: omitKey(runs, id),
+    leases: omitKey(leases, id),
+    stops: omitKey(stops, id),
+    refused: omitKey(refused, id),
   });
 
   // The save that erases the lease's record must wait for one that is under way.

@@ -1,5 +1,6 @@
 /** The state of an owner, how it is saved and restored, and how the owner keeps track of work that is under way. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Call } from '../../../protocols/market/calls.ts';
@@ -18,7 +19,6 @@ import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
 import type { Bond } from '../party/membership.ts';
-import { withoutEntry } from '../party/state.ts';
 
 export const offersKey = 'offers';
 export const runPrefix = 'lease/';
@@ -124,7 +124,7 @@ export function tryBeginWork(step: ChainStep, own: Own<OwnerState>, work: string
 }
 
 export const finishWork = (own: Own<OwnerState>, work: string): void =>
-  own.set({ begun: withoutEntry(own.state.begun, work) });
+  own.set({ begun: omitKey(own.state.begun, work) });
 
 /** Keeps some work from beginning again before the next status period. */
 export function postponeWork(step: ChainStep, own: Own<OwnerState>, work: string): void {

@@ -1,6 +1,7 @@
 /** Computes, saves, restores and drops the items of a job's folder. role.ts explains the `ensure…` functions. */
 import { makePrefixer } from '../../../authoring/protocols/remembered.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { omitKey, omitKeys } from '../../../kernel/collections/maps.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
@@ -14,7 +15,6 @@ import type { ChainStep } from '../../chain/client/step.ts';
 import {
   jobFolderOf,
   observeEffort,
-  withoutEntry,
   type Folder,
   type FolderItem,
   type JobScope,
@@ -129,7 +129,7 @@ export function ensureVaultResult<Result extends Value>(
  */
 export function finishItem(own: Own<PartyState>, key: string, value: Value | undefined): void {
   const { job: id, label, era } = own.state.making[key]!;
-  own.set({ making: withoutEntry(own.state.making, key) });
+  own.set({ making: omitKey(own.state.making, key) });
   const job = own.state.folders[id]?.job;
   if (value === undefined || job === undefined) return;
   const isStillNeeded = era === 0 || (job !== null && leaseNumberOf(job) === era);
@@ -221,13 +221,13 @@ export function dropItems(
   for (const label of dropped) {
     if (items[label]!.record !== null) step.save(`${recordPrefix}${items[label]!.record}`, null);
   }
-  changeJobFolder(own, id, { items: dropped.reduce(withoutEntry, items) });
+  changeJobFolder(own, id, { items: omitKeys(items, dropped) });
 }
 
 /** Removes a job's folder, and erases its items from the disk. */
 export function dropFolder(step: ChainStep, own: Own<PartyState>, id: Digest): void {
   dropItems(step, own, id, () => true);
-  own.set({ folders: withoutEntry(own.state.folders, id) });
+  own.set({ folders: omitKey(own.state.folders, id) });
 }
 
 /**

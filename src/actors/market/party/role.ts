@@ -18,6 +18,7 @@
  */
 import { defineRole, type RoleDefinition } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
@@ -56,14 +57,7 @@ import { queueBlobRequest, receiveBlob, serveBlobRequests, type Opener } from '.
 import { changeJobFolder, finishItem, finishItemSave, finishItemTask, restoreFolders, takeJob } from './folders.ts';
 import { payments } from './payments.ts';
 import { partyRecovery } from './recovery.ts';
-import {
-  jobFolderOf,
-  jobTransaction,
-  withoutEntry,
-  type JobScope,
-  type PartyState,
-  type PendingTransaction,
-} from './state.ts';
+import { jobFolderOf, jobTransaction, type JobScope, type PartyState, type PendingTransaction } from './state.ts';
 
 /**
  * A party uses only half of the proofs that a validator allows it per status period, because its wallet needs proofs
@@ -293,7 +287,7 @@ function finishTransaction(step: ChainStep, own: Own<PartyState>, reason: string
   const { ordered, refused } = own.state;
   const { ticks } = step.context;
   // A refused transaction pauses for 2^times status periods. Its count is forgotten after two more such pauses.
-  const recent = Object.entries(withoutEntry(refused, ordered)).filter(
+  const recent = Object.entries(omitKey(refused, ordered)).filter(
     ([, { times, until }]) => ticks < until + (2 << times),
   );
   const times = Math.min(20, (refused[ordered]?.times ?? -1) + 1);

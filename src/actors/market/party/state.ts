@@ -2,7 +2,7 @@
  * The state that requesters, providers and auditors have in common. Most of it is one folder for each job in which the
  * party takes part. role.ts explains how a party works with that state.
  */
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
@@ -151,7 +151,3 @@ export function observeEffort(
 ): void {
   if (gas > 0) step.observe('effort-spent', { account, on, gas, cost: costOf(workload, gas, parameters) });
 }
-
-/** Copies an object without one of its keys. */
-export const withoutEntry = <Entries extends ValueMap>(entries: Entries, key: string): Entries =>
-  Object.fromEntries(Object.entries(entries).filter(([other]) => other !== key)) as Entries;

@@ -5,6 +5,7 @@
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { allNewcomersOf } from '../../../faults/members.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { omitKeys } from '../../../kernel/collections/maps.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { summaryBytes } from '../../../live/service/data/data-summary.ts';
 import { needsOf, type LoadedScenario } from '../../../live/service/data/node-needs.ts';
@@ -39,13 +40,10 @@ const runKeys = ['invite', 'faults', 'chaos', 'operate', 'workload', 'finally', 
 /** The keys that name folders of the machine where the scenario was written. */
 export const folderKeys: readonly string[] = ['programFolder', 'dataFolder'];
 
-const without = (words: ValueMap, keys: readonly string[]): ValueMap =>
-  Object.fromEntries(Object.entries(words).filter(([key]) => !keys.includes(key)));
-
 /** Whether a problem lies under a key that a submitted training leaves out. */
 export const concernsOnlyRuns = ({ path }: Problem): boolean => runKeys.includes(path.split('.')[0]!);
 
-export const withoutRunKeys = (words: ValueMap): ValueMap => without(words, runKeys);
+export const withoutRunKeys = (words: ValueMap): ValueMap => omitKeys(words, runKeys);
 
 /** Parses a scenario, and imports nothing. Throws `TrainingRefused`. */
 export function wordsOf(text: string, file: string, set: readonly string[] = []): ValueMap {
@@ -74,7 +72,7 @@ export function forNodes(words: ValueMap, ids: readonly NodeId[], placing?: Valu
     throw new TrainingRefused([{ at: { file: 'the scenario' }, path: 'carry', message }]);
   }
   const nodes = { ...indicesByRole(ids), ...(placing?.['nodes'] as ValueMap | undefined) };
-  return { ...without(words, [...runKeys, ...placingKeys]), ...placing, nodes };
+  return { ...omitKeys(words, [...runKeys, ...placingKeys]), ...placing, nodes };
 }
 
 /** The nodes with which a training begins. In a run, a fault or a call admits the others later. */
@@ -89,7 +87,7 @@ export const withResolvedDefaults = (words: ValueMap, loaded: LoadedScenario): V
   [youngerKey('resolved', loaded.available)]: loaded.recordDefaults(),
 });
 
-export const travellingText = (words: ValueMap): string => JSON.stringify(without(words, folderKeys), null, 1);
+export const travellingText = (words: ValueMap): string => JSON.stringify(omitKeys(words, folderKeys), null, 1);
 
 /** Reads the data, and asks the trainer for its model. Undefined if no node takes a summary. Throws `TrainingRefused`. */
 export async function makeSummary(

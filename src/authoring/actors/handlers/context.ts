@@ -82,11 +82,6 @@ export function copyContext(context: HandlerContext): HandlerContext {
   return copy;
 }
 
-export function omitKey<Item>(table: Readonly<Record<string, Item>>, key: string): Record<string, Item> {
-  const { [key]: _, ...others } = table;
-  return others;
-}
-
 /** Makes `send` and `observe`, which check their arguments and append to `commands`. */
 export function makeSpeaker(commands: StepCommand[], checked: CheckedCommands): Speaker<Kinds, Kinds> {
   return {

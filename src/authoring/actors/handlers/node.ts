@@ -17,7 +17,7 @@ import { removeRecord, saveRecords } from './saves.ts';
 import { stateField, stateKey, StepState, type WithState } from './state.ts';
 import { cancelTimer, startTimer } from './timers.ts';
 
-export { makeSpeaker, omitKey } from './context.ts';
+export { makeSpeaker } from './context.ts';
 export type { RoleNode, Speaker } from './node-types.ts';
 
 type Origin = {

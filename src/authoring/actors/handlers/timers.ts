@@ -4,20 +4,14 @@
  * The timer `expire/7` has an id of its own and the event of `expire`, so the chart has one transition for all such
  * names. The context holds their periods and all payloads for as long as the timers run.
  */
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { dimensions, readQuantity } from '../../../kernel/text/units.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { readOnlyFromPlain } from '../../../kernel/values/read-only.ts';
 import { toPlain } from '../../../kernel/values/rich-values.ts';
 import { memoizeByText } from '../../protocols/remembered.ts';
-import {
-  omitKey,
-  type EventHandler,
-  type HandlerStep,
-  type RoleFacts,
-  type HandlerTimer,
-  type Transition,
-} from './context.ts';
+import { type EventHandler, type HandlerStep, type RoleFacts, type HandlerTimer, type Transition } from './context.ts';
 import { listLookupEntries, lookUp, countLookupEntries, withItem } from './lookup.ts';
 import { unknownName } from './mistakes.ts';
 import type { AnyParts } from './parts.ts';

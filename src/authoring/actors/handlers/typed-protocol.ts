@@ -1,8 +1,8 @@
 /** Gives a protocol of the long form (`defineProtocol`) the fields and types that handlers need. */
 import * as Schema from 'effect/Schema';
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import type { ProtocolDefinition } from '../../protocols/define.ts';
 import type { MessageDefinition, TypedMessage } from '../../protocols/message-definitions.ts';
-import { omitKey } from './context.ts';
 import { checkKeys } from './mistakes.ts';
 import type { SchemaFields, Kinds, None, Protocol } from './protocol.ts';
 

@@ -7,6 +7,7 @@ import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { secretBytes } from '../../../crypto/identity.ts';
 import { present } from '../../../kernel/assert.ts';
+import { pickKeys } from '../../../kernel/collections/maps.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
@@ -118,7 +119,7 @@ function sectionsOf(role: RoleDefinition, otherRoles: readonly string[], options
         : `write each option under its role or protocol, as { ${keys.map((key) => `${key}: { … }`).join(', ')} }`;
     refuseOption(`options.${unknown}`, `is unknown: ${advice}`);
   }
-  return Object.fromEntries(Object.entries(options).filter(([key]) => keys.includes(key)));
+  return pickKeys(options, keys);
 }
 
 /** Reports problems of the scenario under the options that it was made from. */

@@ -16,7 +16,6 @@ import { ActionSchema, choices, GoverningOrderSchema } from './transactions.ts';
 const { Array: List, Literals, NullOr, String: Text } = Schema;
 const Account = Digest;
 
-export type LockPurpose = Events['lock-opened']['purpose'];
 export type Offence = Events['validator-slashed']['offence'];
 
 const ActionType = Literals(ActionSchema.members.map(({ fields }) => fields.type.literal));

@@ -25,7 +25,6 @@ export const roundsMax = 1_000_000;
 export const samplesMax = 0xffff_ffff;
 
 export const choices = ['for', 'against', 'abstain'] as const;
-export type Choice = (typeof choices)[number];
 
 const structWithType = <Type extends string, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
   Schema.Struct({ type: Schema.Literal(type), ...fields });

@@ -1,6 +1,7 @@
 /**
  * Weights travel blob by blob, by digest. A server asks each holder for one blob at a time, and gives a few at a time.
  */
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { backOff, type Micros } from '../../../kernel/time.ts';
@@ -9,7 +10,7 @@ import { rateMax } from './messages.ts';
 import { plannedSpan } from './plans.ts';
 import { includes, type Span } from './spans.ts';
 import { beatsOf, type Placement, type ServerStep } from './state.ts';
-import { serversOf, without } from './view.ts';
+import { serversOf } from './view.ts';
 
 /** A server runs at most this many downloads at once, and as many uploads. */
 const concurrentTransfersMax = 4;
@@ -74,7 +75,7 @@ export function fetchMissing(step: ServerStep, missing: readonly BlobRef[]): voi
 export function failFetch(step: ServerStep, holder: NodeId, reason: 'refused' | 'late' | 'lost'): void {
   const { fetches, failures, beats } = step.state;
   const failure = { count: (failures[holder]?.count ?? 0) + 1, beat: beats };
-  step.set({ fetches: without(fetches, holder), failures: { ...failures, [holder]: failure } });
+  step.set({ fetches: omitKey(fetches, holder), failures: { ...failures, [holder]: failure } });
   step.observe('weights-not-fetched', { holder, sha256: fetches[holder]!.sha256, reason });
 }
 
@@ -95,9 +96,9 @@ export function takePiece(step: ServerStep, from: NodeId, piece: BlobRef): void 
   const wanted = missingOf(step.state, plannedSpan(plan, setup.self)).find(({ blob }) => blob === piece.blob);
   if (wanted !== undefined && wanted.bytes !== piece.bytes) return step.reject('weightsUnwanted', from);
   step.send(from, { kind: 'WeightsTaken', sha256: piece.blob });
-  if (asked !== undefined) step.set({ fetches: without(fetches, from) });
+  if (asked !== undefined) step.set({ fetches: omitKey(fetches, from) });
   if (wanted === undefined) return asked === undefined ? step.reject('weightsUnwanted', from) : undefined;
-  step.set({ pieces: { ...pieces, [wanted.blob]: wanted }, failures: without(failures, from) });
+  step.set({ pieces: { ...pieces, [wanted.blob]: wanted }, failures: omitKey(failures, from) });
   const isSource = view[from]?.offer.hasAllWeights ?? false;
   step.observe('weights-fetched', { holder: from, sha256: wanted.blob, bytes: wanted.bytes, isSource });
   if (asked !== undefined) measureLink(step, from, wanted, asked.askedAt);

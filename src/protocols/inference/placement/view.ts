@@ -2,6 +2,7 @@
  * What a client or a server knows of the servers. The node asks each server for its offer once per period (a beat),
  * which also measures the round trip.
  */
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import type { ComputeCommand, RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { CopyingStep } from '../../../kernel/step.ts';
@@ -71,9 +72,6 @@ export class PlacementStep<State extends Watch = Watch> extends CopyingStep<Stat
   declare readonly commands: PlacementCommand[];
 }
 
-export const without = <Item>(map: Readonly<Record<string, Item>>, key: string): Record<string, Item> =>
-  Object.fromEntries(Object.entries(map).filter(([other]) => other !== key));
-
 export const serversOf = (view: View): NodeId[] => inIdOrder(Object.keys(view));
 
 export const isDoubted = ({ doubts }: Watch, server: NodeId, { incarnation }: Offer): boolean =>
@@ -140,7 +138,7 @@ function hearOffer(step: PlacementStep, from: NodeId, { offer, askedAt }: Layers
 
 function loseServer(step: PlacementStep, server: NodeId): void {
   if (!(server in step.state.view)) return;
-  step.set({ view: without(step.state.view, server) });
+  step.set({ view: omitKey(step.state.view, server) });
   step.observe('layer-server-lost', { server });
 }
 

@@ -18,7 +18,6 @@ export const stepsPerReceiptMax = 256;
 
 const inline = { exact: true, blobsMax: 0 };
 
-export type ReceiptName = Schema.Struct.Type<typeof name>;
 const name = { serial: CountSchema, units: CountSchema };
 
 const steps = listOf(Schema.String.check(Schema.isMaxLength(40)), stepsPerReceiptMax).check(Schema.isMinLength(1));

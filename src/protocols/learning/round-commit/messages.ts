@@ -79,7 +79,6 @@ const RoundSitesSchema = Schema.NullOr(
   Schema.Struct({ counted: listOf(WeighedSiteSchema, listedSitesMax), failed: listOf(NodeIdSchema, listedSitesMax) }),
 );
 
-export type RemovalReason = typeof RemovalReasonSchema.Type;
 const RemovalReasonSchema = Schema.Literals(['left', 'emptyShare', 'equivocation']);
 
 export type LogCommand = typeof LogCommandSchema.Type;
@@ -155,7 +154,6 @@ export const AdmittedWorkerSchema = Schema.Struct({
 });
 
 /** The part of a mean that one member collected in its incarnation `life`, as listed in the evidence of a round. */
-export type CollectedPart = typeof CollectedPartSchema.Type;
 const CollectedPartSchema = Schema.Struct({
   member: NodeIdSchema,
   life: CountSchema,

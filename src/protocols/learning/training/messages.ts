@@ -33,7 +33,6 @@ export const toShortText = (text: string): string =>
   text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(shortTextMax)).read).toWellFormed();
 
 /** What selection by utility needs to know of a worker's training: the root mean square of its samples' losses. */
-export type UpdateMetrics = Writable<typeof UpdateMetricsSchema.Type>;
 const UpdateMetricsSchema = Schema.Struct({ lossRms: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)) });
 
 /** Client to aggregator: start the training, or let me follow the training that is running. */

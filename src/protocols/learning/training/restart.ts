@@ -6,6 +6,7 @@ import * as Schema from 'effect/Schema';
 import type { NodeAtStart, OpenProvenance } from '../../../authoring/protocols/results/provenance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
+import { omitKey } from '../../../kernel/collections/maps.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused, decodeDataset, encodeDataset } from '../../../ml/data/dataset.ts';
@@ -44,8 +45,7 @@ interface Progress {
 }
 
 /** The records without the enrolled rows, because those rows outlive a training. */
-const recordsOfTraining = (records: ValueMap): ValueMap =>
-  Object.fromEntries(Object.entries(records).filter(([key]) => key !== personalRowsKey));
+const recordsOfTraining = (records: ValueMap): ValueMap => omitKey(records, personalRowsKey);
 
 function progressOf({ role, records }: NodeAtStart, earlierProvenance: StoredProvenance | undefined): Progress {
   if (role === 'aggregator') {

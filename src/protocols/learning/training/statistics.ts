@@ -8,6 +8,7 @@ import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/
 import { idleIf, type IdleKeys, type SectionSettings } from '../../../authoring/protocols/sections/idle-keys.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { omitKeys } from '../../../kernel/collections/maps.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { parseEncoding, placedColumns, type Encoding, type Scaling } from '../../../ml/data/encoding.ts';
 import {
@@ -100,7 +101,7 @@ export function asStatistics(section: ValueMap): ValueMap {
 
   const dropped = statistics === 'columns' ? [...unusedKeys, ...trainerKeys] : unusedKeys;
   return {
-    ...Object.fromEntries(Object.entries(section).filter(([key]) => !dropped.includes(key))),
+    ...omitKeys(section, dropped),
     ...fixedValues,
     ...(statistics === 'columns' && { ...withoutModel, ...withAnyScales(section as unknown as RawOptions) }),
     // With noise, each further round would take a part of the budget.

@@ -50,7 +50,6 @@ const partOffered = defineMessage(
 );
 
 /** Asks for a `PartOffered`. */
-export type AllReducePartRequested = typeof partRequested.Type;
 const partRequested = defineMessage('PartRequested', { group, part }, ['group', 'part'], urgent);
 
 /**

@@ -8,13 +8,7 @@ import { numberBetween } from '../../../authoring/protocols/message-definitions.
 import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
-import {
-  aggregationRuleNames,
-  fitRule,
-  leastUpdates,
-  refusalOf,
-  type AggregationRule,
-} from '../../../ml/rules/aggregation-rule.ts';
+import { aggregationRuleNames, fitRule, refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
 import { aggregationOptionFields, countTolerated, ruleOf } from '../../learning/training/aggregation.ts';
 import { membersMax } from './messages.ts';
@@ -75,9 +69,6 @@ export type AllReduceSettings = {
   readonly lostParts: 'zero' | 'local';
   readonly slackUs: Micros;
 };
-
-/** The smallest group that can reduce by this rule. */
-export const fewestMembers = ({ rule }: Pick<AllReduceSettings, 'rule'>): number => leastUpdates(rule);
 
 /** Why a group of this size cannot reduce; undefined if it can. */
 export function refusalOfGroup(rule: AggregationRule, members: number): string | undefined {

@@ -38,7 +38,6 @@ const profile = {
   digest: text(64),
 };
 
-export type Member = typeof MemberSchema.Type;
 const MemberSchema = Schema.Struct({ ...profile, peer: NodeIdSchema });
 
 export type Group = typeof GroupSchema.Type;

@@ -5,8 +5,9 @@ import { builtinAdversaries, builtinRoles } from '../../../../src/actors/registr
 import { optionSchemas, type OptionName } from '../../../../src/authoring/actors/adversaries/options.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
 import { toHex } from '../../../../src/kernel/encoding/bytes.ts';
-import { attackFields, attacks } from '../../../../src/ml/attacks/attack.ts';
+import { attackFields } from '../../../../src/ml/attacks/attack.ts';
 import { forgeTask } from '../../../../src/ml/tasks/forging-tasks.ts';
+import { attacks } from '../../../ml/attacks/usual-attacks.ts';
 import { planted } from '../../../support/actors/planted-adversary.ts';
 import { stamp } from '../../../support/actors/planted-role.ts';
 import { blobNamed } from '../../../support/actors/stepped-actor.ts';

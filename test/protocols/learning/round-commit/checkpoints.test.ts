@@ -1,7 +1,8 @@
 /** Checkpoints on disk and from the leader (§7, Figure 13). */
 import { describe, expect, it } from 'vitest';
-import { blobOf, modelNumber, removeKey } from '../../../../src/apps/learning/models/round-commit/seat.ts';
+import { blobOf, modelNumber } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
+import { omitKey } from '../../../../src/kernel/collections/maps.ts';
 import { committeeLog, saveCheckpoint } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { applyEntry, firstLedger } from '../../../../src/protocols/learning/round-commit/ledger.ts';
 import type { CheckpointState } from '../../../../src/protocols/learning/round-commit/messages.ts';
@@ -79,7 +80,7 @@ describe('records of a checkpoint', () => {
   it('count only together', () => {
     const records = recordsOf(checkpoint, 3);
     for (const key of Object.keys(records)) {
-      expect(completeCheckpoints(removeKey(records, key), committeeLog), key).toEqual([]);
+      expect(completeCheckpoints(omitKey(records, key), committeeLog), key).toEqual([]);
     }
     const mixed = {
       ...records,

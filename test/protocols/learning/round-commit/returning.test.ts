@@ -1,11 +1,7 @@
 /** Members that may have lost what they had promised (VRR §4.3, and Michael et al., DISC 2017). */
 import { describe, expect, it } from 'vitest';
-import {
-  modelNumber,
-  removeKey,
-  roundCommand,
-  type Plant,
-} from '../../../../src/apps/learning/models/round-commit/seat.ts';
+import { modelNumber, roundCommand, type Plant } from '../../../../src/apps/learning/models/round-commit/seat.ts';
+import { omitKey } from '../../../../src/kernel/collections/maps.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
 import { saveCheckpoint, turnOf } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';
@@ -115,7 +111,7 @@ describe('a member that may have lost its memory', () => {
     hearFrom(world, b, [a, c]);
     expect(world.state(b)).toMatchObject({ standing: 'follower', mustReach: { lastTerm: 1, lastIndex: 1 } });
     world.crash(b);
-    world.place(b, {}, removeKey(world.seat(b).records, logKey(1)));
+    world.place(b, {}, omitKey(world.seat(b).records, logKey(1)));
     world.restart(b);
     expect(world.state(b)).toMatchObject({ standing: 'follower', mustReach: { lastTerm: 1, lastIndex: 1 } });
     world.beat(a);

@@ -1,12 +1,8 @@
 /** A member and its disk: what is restored, in which order saves count, and what is tried again. */
 import { describe, expect, it } from 'vitest';
-import {
-  blobOf,
-  modelNumber,
-  removeKey,
-  roundCommand,
-} from '../../../../src/apps/learning/models/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { omitKey } from '../../../../src/kernel/collections/maps.ts';
 import { saveAgain, takeSaved, takeSaveFailed } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';
 import { ownsKey } from '../../../../src/protocols/raft/storage.ts';
@@ -89,7 +85,7 @@ describe('a restart', () => {
     const world = decided();
     world.propose(a, roundCommand(8, 2));
     world.settle();
-    const data = restartWith(world, b, (records) => removeKey(records as never, logKey(2)));
+    const data = restartWith(world, b, (records) => omitKey(records as never, logKey(2)));
     expect(data).toMatchObject({ index: 1 });
     world.saveAll(b);
     expect(Object.keys(world.seat(b).records).filter((key) => key.startsWith('log/'))).toEqual([logKey(1)]);
@@ -109,7 +105,7 @@ describe('a restart', () => {
       returning: true,
     });
     expect(restartWith(decided(), b, (records) => records, [logKey(1)])).toMatchObject({ returning: true });
-    const without = (records: unknown) => removeKey(records as ValueMap, logKey(1));
+    const without = (records: unknown) => omitKey(records as ValueMap, logKey(1));
     expect(restartWith(decided(), b, without, [logKey(1)])).toMatchObject({ returning: true });
     expect(restartWith(decided(), b, (records) => records, ['of another protocol'])).toMatchObject({
       returning: false,

@@ -12,7 +12,6 @@ import {
   type AllReduceInput,
 } from '../../../../src/protocols/swarm/all-reduce/all-reduce.ts';
 import { allReduceMessages, type AllReduceMessage } from '../../../../src/protocols/swarm/all-reduce/messages.ts';
-import { fewestMembers } from '../../../../src/protocols/swarm/all-reduce/options.ts';
 import { planOf } from '../../../../src/protocols/swarm/all-reduce/plan.ts';
 import {
   altering,
@@ -408,7 +407,7 @@ describe('a group too small for its rule', () => {
 
   it('is refused in the scenario, and when it forms', () => {
     expect(() => settingsOf(words, 8, null, 4)).toThrow(tooSmall);
-    expect(fewestMembers(settingsOf(words, 8))).toBe(5);
+    expect(() => settingsOf(words, 8, null, 5)).not.toThrow();
     expect(runGroup({ settings: settingsOf(words, 8), vectors: vectorsOf(4, 8, 1) }).outcomes[0]).toMatchObject({
       words: tooSmall,
     });

@@ -6,6 +6,7 @@
  * application is minimal: it recomputes a model at once, and always finds it correct.
  */
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
+import { omitKey } from '../../../../kernel/collections/maps.ts';
 import type { RejectCommand, SaveCommand } from '../../../../kernel/contract.ts';
 import type { NodeId } from '../../../../kernel/ids.ts';
 import {
@@ -71,12 +72,9 @@ export function roundCommand(model: number, round = 1): LogCommand {
   return { kind: 'roundClosed', round, model: modelNumber(model), attendance: 1, admitted: 1 };
 }
 
-export const removeKey = (records: ValueMap, key: string): ValueMap =>
-  Object.fromEntries(Object.entries(records).filter(([name]) => name !== key));
-
 /** A disk after one more save. */
 export function applySeatSave(records: ValueMap, { key, value }: SaveCommand): ValueMap {
-  return value === null ? removeKey(records, key) : { ...records, [key]: value };
+  return value === null ? omitKey(records, key) : { ...records, [key]: value };
 }
 
 /** Applies one of the protocol's transitions to a seat, and then confirms every entry that awaits verification. */
