@@ -138,6 +138,6 @@ it('a flood of strangers does not fill the terminal', async () => {
     message: () => {},
     notice,
   });
-  await conversation.run([], new PassThrough(), left.signal);
+  await conversation.run({ peers: [], acceptsFirst: false }, new PassThrough(), left.signal);
   expect(notices.filter((line) => line.includes('stranger'))).toHaveLength(strangersToldMax + 1);
 });

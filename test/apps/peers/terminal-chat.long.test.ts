@@ -8,15 +8,36 @@ import { ended, launcher } from '../../end-to-end/orrery-process.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { command, eventually, filesWith, introduce, livePeer, onLoopback } from './live-peers.ts';
 
-async function waitingHost() {
+async function waitingHost(...flags: readonly string[]) {
   const folder = temporaryFolder();
-  const host = command(folder, ['chat', ...onLoopback]);
+  const host = command(folder, ['chat', ...onLoopback, ...flags]);
   await eventually(() => host.said.stderr).toContain("orrery chat '");
   return { ...host, folder, invitation: /'(ws:.+)'/u.exec(host.said.stderr)![1]! };
 }
 
-it('two people talk after one command each, a third is not let in, and no text stays on disk', async () => {
+it('a caller becomes no contact until the host accepts it, and never gets what was typed before', async () => {
   const alice = await waitingHost();
+  alice.input.write('meant for Bob\n');
+  const carol = await livePeer();
+  await carol.ask('key-exchange start --peer alice', alice.invitation);
+  await carol.ask('chat start alice');
+  await eventually(() => alice.said.stderr).toMatch(/A stranger asks|Accepted/u);
+  expect(JSON.parse((await command(alice.folder, ['peer', 'list', '--json']).ended).stdout).peers).toEqual([]);
+
+  alice.input.write(`/accept ${carol.fingerprint}\n`);
+  await eventually(() => alice.said.stderr).toContain(' is here.');
+  alice.input.write('meant for Carol\n');
+  await eventually(() => carol.ask('chat history')).toMatchObject({ lines: [{ text: 'meant for Carol' }] });
+});
+
+it('piped lines that have no addressee are an error, which names the flag', async () => {
+  const alice = await waitingHost();
+  alice.input.end('hello\n');
+  expect(await alice.ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('--accept-first') });
+});
+
+it('with --accept-first, two people talk at once, a third is not let in, and no text stays on disk', async () => {
+  const alice = await waitingHost('--accept-first');
   const folder = temporaryFolder();
   const bob = command(folder, ['chat', alice.invitation, ...onLoopback]);
   bob.input.write('Grüße aus Köln 👋\n//etc\n');
@@ -41,7 +62,7 @@ it('two people talk after one command each, a third is not let in, and no text s
 });
 
 it('a process delivers all piped lines in order, and then exits', async () => {
-  const alice = await waitingHost();
+  const alice = await waitingHost('--accept-first');
   const bob = spawn(process.execPath, [launcher, 'chat', alice.invitation, '--data', temporaryFolder(), ...onLoopback]);
   onTestFinished(() => void bob.kill('SIGKILL'));
   const lines = Array.from({ length: 80 }, (_, index) => `line ${index}`);
@@ -82,9 +103,8 @@ it('a person returns to an open chat in which nobody has written, and names the 
   await alice.stop();
   const { said, input } = command(alice.folder, ['chat', ...onLoopback]);
   await eventually(() => said.stderr).toContain(`A chat with bob is still open: /resume ${chat}`);
-  input.write('back\n/resume\n');
+  input.write('/resume\nback\n');
   await eventually(() => bob.ask('chat history')).toMatchObject({ lines: [{ chat, text: 'back' }] });
-  expect(said.stderr).toContain('No chat has begun.');
   input.write('/name robert\n');
   await eventually(() => said.stderr).toContain('bob is now your contact robert.');
   await bob.ask('chat send', chat, 'welcome');

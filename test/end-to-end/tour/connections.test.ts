@@ -12,9 +12,10 @@ test('peer, chat: a guest follows the invitation of a peer, and each reads the l
   const peer = shell.start('peer start --data alice --listen 127.0.0.1:0');
   const invitation = await peer.prints(/^invitation=(.+)/mu);
   const alice = shell.start('chat --data alice');
-  await alice.prints(/The first peer that calls is accepted/u);
+  await alice.prints(/A stranger needs your \/accept/u);
   const bob = shell.start(`chat ${invitation} --data bob --listen 127.0.0.1:0`);
   const fingerprint = await bob.prints(/Your fingerprint: (.+)/u);
+  alice.input.write(`${await alice.prints(/type: (\/accept \w+)/u)}\n`);
   await bob.prints(/ is here\./u);
   bob.input.write('Hello, Alice\n');
   expect(await alice.prints(/^\w+> (.+)/mu)).toBe('Hello, Alice');

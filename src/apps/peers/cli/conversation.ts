@@ -25,10 +25,18 @@ export interface ChatOutput {
   readonly notice: (line: string) => void;
 }
 
+/** Whom a conversation is with. Without `peers` it waits for a call. */
+export interface Partners {
+  /** Invitations, or names of contacts. */
+  readonly peers: readonly string[];
+  /** Whether the owner has chosen to talk to the first caller, also if that is a stranger. */
+  readonly acceptsFirst: boolean;
+}
+
 const help = [
   '/who                        shows the fingerprints',
   '/name [PEER] NAME           keeps a member as a contact of this name',
-  '/accept FINGERPRINT [NAME]  makes a stranger a contact, but not a member of this chat',
+  '/accept FINGERPRINT [NAME]  makes a stranger a contact, but not a member of a running chat',
   '/resume [CHAT]              continues a chat that is still open',
   '/quit                       closes and erases the chat',
   '//                          sends a slash',
@@ -83,7 +91,10 @@ export class Conversation {
   #lastSent = 0;
   /** Typed messages that the node has not taken. */
   #untaken = 0;
-  #acceptsNext = false;
+  /** Whether a message was refused because no chat had begun. */
+  #hasRefusedEarly = false;
+  #acceptsFirst = false;
+  #hasAccepted = false;
 
   constructor(call: Call, output: ChatOutput) {
     this.#call = call;
@@ -91,13 +102,16 @@ export class Conversation {
   }
 
   /** Ends with the input, the chat or the signal. Throws `OperationRefused`, also if messages were not delivered. */
-  async run(peers: readonly string[], typed: AsyncIterable<string>, interrupted: AbortSignal): Promise<void> {
+  async run(partners: Partners, typed: AsyncIterable<string>, interrupted: AbortSignal): Promise<void> {
     const talk = async (): Promise<void> => {
-      await this.#begin(peers);
+      await this.#begin(partners);
       await Promise.race([this.#follow(), this.#type(typed)]);
     };
     await Promise.race([talk(), interruption(interrupted)]).finally(() => this.#ended.abort());
-    if (this.#id === undefined) return;
+    if (this.#id === undefined) {
+      if (this.#hasRefusedEarly) throw new OperationRefused('declined', 'no chat has begun, so nothing was sent');
+      return;
+    }
     const { undelivered } = await this.#call<{ undelivered: number }>('chat.close', { chat: this.#id }).catch(
       (error: unknown) => {
         if (error instanceof OperationRefused && error.kind === 'declined') return { undelivered: 0 }; // The page has closed it.
@@ -124,18 +138,16 @@ export class Conversation {
     this.#told.set(subject, text);
   }
 
-  async #begin(targets: readonly string[]): Promise<void> {
-    const { invitation, fingerprint, seeds } = await this.#call<NodeStatus>('node.status');
+  async #begin({ peers: targets, acceptsFirst }: Partners): Promise<void> {
+    const { invitation, fingerprint } = await this.#call<NodeStatus>('node.status');
     this.#notice(`Your fingerprint: ${fingerprint}`);
     const { chats } = await this.#call<History>('chat.history');
     this.#older = new Set(chats.map(({ chat }) => chat));
     if (targets.length === 0) {
+      // Strangers that wait already have not answered this invitation, so they are only announced.
       await this.#meetStrangers(await this.#call<PeerList>('peers.list'));
-      // With discovery, a caller may have the address from a seed, and not from the owner.
-      this.#acceptsNext = seeds === undefined;
-      const rule = this.#acceptsNext
-        ? 'The first peer that calls is accepted'
-        : 'Discovery is on, so a stranger needs your /accept';
+      this.#acceptsFirst = acceptsFirst;
+      const rule = acceptsFirst ? 'The first peer that calls is accepted' : 'A stranger needs your /accept';
       this.#notice(`Waiting. ${rule}. The other person runs:`);
       this.#output.notice(`  orrery chat ${shellWord(invitation)}`);
       for (const chat of chats.filter(isOpen)) {
@@ -220,12 +232,13 @@ export class Conversation {
 
   async #meetStrangers({ requests }: PeerList): Promise<void> {
     for (const { key, fingerprint } of requests.filter((request) => !this.#strangers.has(request.key))) {
-      if (this.#acceptsNext && this.#id === undefined) {
-        this.#acceptsNext = false;
+      if (this.#acceptsFirst && !this.#hasAccepted && this.#id === undefined) {
+        this.#hasAccepted = true;
         await this.#accept(key);
       } else if (this.#strangers.size < strangersToldMax) {
         this.#strangers.add(key);
-        this.#notice(`A stranger asks to connect. To admit it: /accept ${fingerprint.replaceAll(' ', '')}`);
+        const accept = `/accept ${fingerprint.replaceAll(' ', '')}`;
+        this.#notice(`A stranger asks to connect. Compare its fingerprint by phone or in person, and type: ${accept}`);
       } else this.#tell('strangers', 'More strangers ask to connect: "orrery peer list" shows them.');
     }
   }
@@ -283,10 +296,13 @@ export class Conversation {
         return Promise.race([sending.then(() => this.#drained()), delay(graceMs, undefined, { ref: false })]);
       }
       if (/^\/(?!\/)/u.test(line)) await this.#obey(wordsOf(line)).catch((error: Error) => this.#notice(error.message));
-      else if (line.trim() !== '') {
-        if (this.#id === undefined) {
-          this.#tell('early', 'No chat has begun. What you type goes to the first peer that calls.');
-        }
+      else if (line.trim() === '') continue;
+      else if (this.#id === undefined && !this.#acceptsFirst) {
+        this.#hasRefusedEarly = true;
+        this.#notice(
+          'Not sent: no chat has begun. With --accept-first, such a line goes to the first peer that calls.',
+        );
+      } else {
         this.#untaken += 1;
         sending = sending.then(() => this.#send(line.replace(/^\//u, '')));
       }
