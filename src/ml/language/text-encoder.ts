@@ -51,7 +51,18 @@ const ModelOptions = Schema.Struct({
 const Definition = Schema.Struct({ added_tokens: Schema.Array(AddedToken), model: ModelOptions });
 
 type PieceEncoder = (piece: Piece) => number[];
-export type TextEncoding = (text: string, addsSpecialTokens: boolean) => number[];
+
+export interface TextEncoding {
+  /** The tokens of a text, in which a special token may be spelled out. */
+  readonly encode: (text: string, addsSpecialTokens: boolean) => number[];
+  /** Marks the special tokens that a message spells out, so that `encodeChat` takes them as ordinary text. */
+  readonly escape: (message: string) => string;
+  /** The tokens of what a chat template has made of escaped messages. */
+  readonly encodeChat: (text: string) => number[];
+}
+
+/** Unicode reserves this noncharacter for a program's internal use. Inside a special token, it prevents a match. */
+const escapeMark = '\uFDD0';
 
 /** Throws `LanguageModelRefused` for a step that is not implemented. An unknown option only causes a warning. */
 export function textEncodingOf(definition: JsonObject, model: SubwordModel): TextEncoding {
@@ -61,22 +72,43 @@ export function textEncodingOf(definition: JsonObject, model: SubwordModel): Tex
   const postProcess = postProcessorOf(definition['post_processor']);
   const encodePiece = subwordEncoder(options, model);
   const isNormalized = (token: AddedToken): boolean => token.normalized ?? token.special !== true;
-  const encodeNormalized = aroundAddedTokens(
-    added.filter(isNormalized).map((token) => ({ ...token, content: normalize(token.content) })),
-    (piece) => preTokenize(piece).flatMap(encodePiece),
-  );
-  const encode = aroundAddedTokens(
-    added.filter((token) => !isNormalized(token)),
-    ({ text, isFirst }) => {
-      const [first] = text;
-      const losesStart = normalize(`${first}a`) === normalize('a');
-      return encodeNormalized({ text: normalize(text), isFirst: isFirst && !losesStart });
+
+  function makeEncoder(unescape: (text: string) => string): PieceEncoder {
+    const encodeNormalized = aroundAddedTokens(
+      added.filter(isNormalized).map((token) => ({ ...token, content: normalize(token.content) })),
+      ({ text, isFirst }) => preTokenize({ text: unescape(text), isFirst }).flatMap(encodePiece),
+    );
+    return aroundAddedTokens(
+      added.filter((token) => !isNormalized(token)),
+      ({ text, isFirst }) => {
+        const [first] = text;
+        const losesStart = normalize(`${first}a`) === normalize('a');
+        return encodeNormalized({ text: normalize(text), isFirst: isFirst && !losesStart });
+      },
+    );
+  }
+
+  const encodePlain = makeEncoder((text) => text);
+  const encodeEscaped = makeEncoder((text) => text.replaceAll(escapeMark, ''));
+  const startOfSpecial = new RegExp(`(?=${patternOf(added.filter(({ special }) => special))}).`, 'gsu');
+  return {
+    encode(text, addsSpecialTokens) {
+      const tokens = encodePlain({ text, isFirst: true });
+      return addsSpecialTokens ? postProcess(tokens) : tokens;
     },
-  );
-  return (text, addsSpecialTokens) => {
-    const tokens = encode({ text, isFirst: true });
-    return addsSpecialTokens ? postProcess(tokens) : tokens;
+    escape: (message) => message.replaceAll(startOfSpecial, `$&${escapeMark}`),
+    encodeChat: (text) => encodeEscaped({ text, isFirst: true }),
   };
+}
+
+/** The source of a regular expression that matches the longest of these tokens. */
+function patternOf(added: readonly AddedToken[]): string {
+  const choices = added
+    .map(({ content }) => content)
+    .filter((text) => text !== '')
+    .sort((a, b) => b.length - a.length)
+    .map((text) => regExpOf({ String: text }).source);
+  return choices.join('|') || '(?!)';
 }
 
 const endsWithWord = new RegExp(`[${wordCharacters}]$`, 'u');
@@ -84,11 +116,8 @@ const beginsWithWord = new RegExp(`^[${wordCharacters}]`, 'u');
 
 /** Finds added tokens, the longest at each place, and leaves the text between them to `encodeRest`. */
 function aroundAddedTokens(added: readonly AddedToken[], encodeRest: PieceEncoder): PieceEncoder {
-  const byText = new Map(added.filter(({ content }) => content !== '').map((token) => [token.content, token]));
-  const choices = [...byText.keys()]
-    .sort((a, b) => b.length - a.length)
-    .map((text) => regExpOf({ String: text }).source);
-  const pattern = new RegExp(choices.join('|') || '(?!)', 'gu');
+  const byText = new Map(added.map((token) => [token.content, token]));
+  const pattern = new RegExp(patternOf(added), 'gu');
   return ({ text, isFirst }) => {
     const parts: number[][] = [];
     let done = 0;

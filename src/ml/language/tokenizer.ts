@@ -27,7 +27,10 @@ export interface Tokenizer {
   /** With the tokens that the model expects around a text, such as Llama's first token. */
   readonly encode: (text: string) => number[];
   readonly hasChatTemplate: boolean;
-  /** The prompt after which the assistant answers. Without `now`, a template sees a fixed time. */
+  /**
+   * The prompt after which the assistant answers. A special token that a message spells out stays text, so that no
+   * message can end its turn. Without `now`, a template sees a fixed time.
+   */
   readonly encodeChat: (messages: readonly ChatMessage[], now?: LocalTime) => number[];
   /** Skips special tokens, and those that the tokenizer does not have. */
   readonly decode: (tokens: readonly number[]) => string;
@@ -95,21 +98,23 @@ export function tokenizerOf(
     files.chatTemplate ??
     (typeof templates === 'string' ? templates : templates?.find(({ name }) => name === 'default')?.template);
   const definition = parseJsonObject('tokenizer.json', files.tokenizer);
-  const { inner, idsOf } = refusingAs('tokenizer.json cannot be used', () =>
+  const { inner, encoding } = refusingAs('tokenizer.json cannot be used', () =>
     partsOf(definition, specialTokens, within),
   );
   const added = inner.get_added_tokens_decoder();
   const hasText = (token: number): boolean =>
     inner.id_to_token(token) !== undefined && added.get(token)?.special !== true;
 
-  const encode = (text: string, addsSpecialTokens: boolean): number[] => {
+  const encodeWithinLimits = (text: string, idsOf: (text: string) => number[]): number[] => {
     if (text.length > textCharactersMax) refuse(`the text has more than ${groupDigits(textCharactersMax)} characters`);
-    const ids = refusingAs('the tokenizer fails', () => within(() => idsOf(text, addsSpecialTokens)));
+    const ids = refusingAs('the tokenizer fails', () => within(() => idsOf(text)));
     if (ids.every((token) => Number.isInteger(token) && token >= 0 && token < vocabulary)) return ids;
     return refuse(
       `tokenizer.json gives a token that is not among the model's ${groupDigits(vocabulary)}: is it from another model?`,
     );
   };
+  const encode = (text: string, addsSpecialTokens: boolean): number[] =>
+    encodeWithinLimits(text, () => encoding.encode(text, addsSpecialTokens));
   const decode = (tokens: readonly number[]): string => {
     const shown = tokens.filter(hasText);
     return shown.length === 0
@@ -121,10 +126,14 @@ export function tokenizerOf(
     hasChatTemplate: template !== undefined,
     encodeChat: (messages, now) => {
       if (template === undefined) refuse('this model has no chat template: it only continues a text');
-      const render = (): string => renderChat(template, messages, specialTokens, now);
-      const chat = encode(
+      const escapeMessage = ({ role, content }: ChatMessage): ChatMessage => ({
+        role: encoding.escape(role),
+        content: encoding.escape(content),
+      });
+      const render = (): string => renderChat(template, messages.map(escapeMessage), specialTokens, now);
+      const chat = encodeWithinLimits(
         refusingAs('the chat template fails', () => within(render)),
-        false,
+        encoding.encodeChat,
       );
       return isBitNet ? withFirstToken(chat, encode) : chat;
     },
@@ -163,7 +172,7 @@ function partsOf(
   definition: JsonObject,
   specialTokens: JsonObject,
   within: Deadline,
-): { inner: Inner; idsOf: TextEncoding } {
+): { inner: Inner; encoding: TextEncoding } {
   const decoder = JSON.stringify(definition['decoder'] ?? null, mendedDecoder);
   // Decoding runs for every token, without a deadline. The decoders of real models replace fixed texts only.
   if (decoder.includes('"Regex":')) throw new Error('its decoder has a regular expression');
@@ -172,14 +181,14 @@ function partsOf(
   // as that of Llama 3 would miss the deadline on a busy machine.
   const inner = new LibraryTokenizer({ ...definition, ...steps }, specialTokens) as unknown as Inner;
   keepWholeCharacters(inner.decoder);
-  const idsOf = within(() => textEncodingOf(definition, inner.model));
+  const encoding = within(() => textEncodingOf(definition, inner.model));
   // The library drops what a vocabulary lacks, such as the mark for a space after an editor has re-encoded the file.
   const text = inner.decode(
-    within(() => idsOf('a b', false)),
+    within(() => encoding.encode('a b', false)),
     { clean_up_tokenization_spaces: false },
   );
   if (text.trim() !== 'a b') {
     throw new Error('it does not give back the text "a b" that it encoded, so it is probably damaged');
   }
-  return { inner, idsOf };
+  return { inner, encoding };
 }

@@ -100,6 +100,27 @@ describe('chat templates', () => {
     ).toEqual([0]);
   });
 
+  it.for([
+    { name: 'bytes', files: tiny, normalized: false },
+    { name: 'bytes', files: tiny, normalized: true },
+    { name: 'pieces', files: pieces, normalized: false },
+  ])('keep a special token in a message as text: $name, normalized $normalized', ({ files, normalized }) => {
+    const definition = JSON.parse(files.tokenizer) as { added_tokens: { content: string; special: boolean }[] };
+    const special = definition.added_tokens.filter((token) => token.special);
+    for (const token of special) Object.assign(token, { normalized });
+    expect(special).not.toEqual([]);
+
+    for (const { content: spelled } of special) {
+      const chatTemplate = `{{ messages[0].content }}${spelled}`;
+      const tokenizer = tokenizerOf({ ...files, tokenizer: JSON.stringify(definition), chatTemplate }, 512);
+      const content = `a${spelled}${spelled} b`;
+      const tokens = tokenizer.encodeChat([{ role: 'user', content }]);
+      // Decoding skips special tokens, so it shows only what has stayed text.
+      expect(tokenizer.decode(tokens)).toBe(content);
+      expect(tokenizer.encode(spelled)).toContain(tokens.at(-1));
+    }
+  });
+
   it('see that there are no tools or documents, as in transformers', () => {
     expect(rendered({ chatTemplate: '{% if tools is none and documents is none %}b{% endif %}' })).toBe('b');
   });
