@@ -3,7 +3,8 @@
  *
  * The same action, nonce and fee give the same transaction, and a nonce is used once. So a command that has ended
  * without an outcome can be repeated (unconfirmed.ts). A party's node signs for the same account. If it takes
- * the nonce, the command signs with the next one.
+ * the nonce, the command signs with the next one. Two equal commands that read the same nonce make one transaction, and
+ * only one of them reports success.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
@@ -32,11 +33,12 @@ const pollMs = 200;
 const pollsPerSubmission = 10;
 
 /** Refusals that later submissions or proofs decide. */
-const passing: ReadonlySet<string> = new Set(['duplicate', 'staleNonce', 'mempoolFull', 'tooManyPending', 'blockFull']);
+const passing: ReadonlySet<string> = new Set(['staleNonce', 'mempoolFull', 'tooManyPending', 'blockFull']);
 
-function passingFor({ flags: { wait, nonce } }: Call): ReadonlySet<string> {
-  if (wait === false) return new Set(['duplicate']);
-  return nonce === undefined ? new Set([...passing, 'underpriced']) : passing;
+function passingFor({ flags: { wait, nonce } }: Call, mayBeKnown: boolean): ReadonlySet<string> {
+  const known = mayBeKnown ? ['duplicate'] : [];
+  if (wait === false) return new Set(known);
+  return new Set([...known, ...passing, ...(nonce === undefined ? ['underpriced'] : [])]);
 }
 
 const advice: Readonly<Record<string, string>> = {
@@ -107,8 +109,20 @@ const callTypeOf = (action: ValueMap): Value | undefined => (action['call'] as V
 const isOfNode = ({ action }: Transaction, own: Transaction): boolean =>
   Object.hasOwn(action, 'call') && callTypeOf(action) !== callTypeOf(own.action);
 
-/** A transaction to send. It `isResumed` if it has the nonce of an earlier command that ended without an outcome. */
-type Sending = { readonly transaction: Transaction; readonly isResumed: boolean };
+type Sending = {
+  readonly transaction: Transaction;
+  /** Whether it has the nonce of an earlier command that ended without an outcome. */
+  readonly isResumed: boolean;
+  /** Whether the user means a further transaction, so that an equal one of another command is no success. */
+  readonly isNew: boolean;
+};
+
+function makeSharedFailure(transaction: Transaction): ChainFailed {
+  const id = transactionId(transaction);
+  const words = `another command has sent the same transaction ${id}, which is executed only once`;
+  const remedy = `If you mean a second one, add --nonce ${transaction.nonce + 1}`;
+  return new ChainFailed('declined', 'duplicate', `${words}. ${remedy}`, { id });
+}
 
 /** Whether the action has yet to be done, although `winner` has taken its nonce. */
 const isOvertakenBy = (winner: Transaction, { transaction, isResumed }: Sending): boolean =>
@@ -144,6 +158,7 @@ async function submit(transaction: Transaction, { validator }: Reader, mayReturn
     if (!(error instanceof ChainFailed && error.kind === 'declined')) throw error;
     const { reason } = error;
     if (mayReturn.has(reason)) return;
+    if (reason === 'duplicate') throw makeSharedFailure(transaction);
     const why = Object.hasOwn(advice, reason) ? `: ${advice[reason]}` : '';
     throw new ChainFailed('declined', reason, `${validator.name} refused the transaction (${reason})${why}`);
   }
@@ -170,9 +185,11 @@ async function deliver(call: Call, untilMs: number, sending: Sending, first: Rea
       polls = pollsPerSubmission;
       if (turn === pollsPerSubmission) reader = await open(reader);
       const height = await finalBy(sending, reader);
+      const mayBeKnown = mayBeWaiting || !sending.isNew;
+      if (height !== undefined && !mayBeKnown) throw makeSharedFailure(transaction);
       if (height !== undefined) return height;
       if (turn % pollsPerSubmission === 0) {
-        await submit(transaction, reader, passingFor(call)).catch((error: unknown) => {
+        await submit(transaction, reader, passingFor(call, mayBeKnown)).catch((error: unknown) => {
           mayBeWaiting ||= error instanceof ChainFailed && error.kind === 'unavailable';
           throw error;
         });
@@ -270,9 +287,13 @@ async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promis
     const openReaderOfAll = (): Promise<Reader> => openReader(validators, own, reader.chain);
     return others.length === 0 ? openReaderOfAll() : openReader(others, own, reader.chain).catch(openReaderOfAll);
   };
+  const isResumed = earlier !== undefined;
+  // A party's node may send the same call to a module, which then needs no second one.
+  const isNew = !isResumed && givenNonce === undefined && !Object.hasOwn(transaction.action, 'call');
   try {
-    const shown = await deliver(call, untilMs, { transaction, isResumed: earlier !== undefined }, reader, open);
-    forgetUnconfirmed(file);
+    const shown = await deliver(call, untilMs, { transaction, isResumed, isNew }, reader, open);
+    const isFirstToTell = forgetUnconfirmed(file);
+    if (!isFirstToTell && givenNonce === undefined) throw makeSharedFailure(transaction);
     return shown;
   } catch (error) {
     // A refusal is no outcome, because a Byzantine validator may pass on a transaction that it has refused.

@@ -2,7 +2,7 @@
  * Remembers a transaction until its sender has been told the outcome, so that a command which is repeated after a
  * time-out or a kill sends the same transaction, and does not pay twice.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, unlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { orRefuse } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
@@ -35,6 +35,15 @@ export function saveUnconfirmed(file: string, { nonce, fee }: Terms): void {
   replaceFile(file, `${nonce} ${decimal(fee)}\n`, { flush: true });
 }
 
-export function forgetUnconfirmed(file: string): void {
-  orRefuse('write', file, () => rmSync(file, { force: true }));
+/** Returns false if the file is gone already, because another command has told the outcome. */
+export function forgetUnconfirmed(file: string): boolean {
+  return orRefuse('write', file, () => {
+    try {
+      unlinkSync(file);
+      return true;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
+      throw error;
+    }
+  });
 }

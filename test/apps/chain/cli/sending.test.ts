@@ -58,6 +58,36 @@ it.each([
   expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '700' });
 });
 
+it('of two equal transfers that run side by side, only one reports success', async () => {
+  const served = await ServedLedger.open();
+  served.isLive = false;
+  const submitted = Promise.withResolvers<void>();
+  served.forgeries['chain.submit'] = () => submitted.resolve();
+  const first = served.chain(...pay, '--timeout', '500');
+  await submitted.promise;
+  const second = await served.chain(...pay, '--no-wait');
+  served.finalize();
+
+  expect([second, await first]).toMatchObject([{ exitCode: 0 }, { exitCode: 20, json: { reason: 'duplicate' } }]);
+  expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '600' });
+});
+
+it.each(['waits', 'becomes final'])('a transfer fails if an equal one with its nonce %s', async (fate) => {
+  const served = await ServedLedger.open();
+  served.isLive = false;
+  await served.chain(...pay, '--no-wait');
+  if (fate === 'becomes final') {
+    served.forgeries['chain.prove'] = ({ key }) => void (key.startsWith('account/') && served.finalize());
+  }
+  const second = await served.chain(...pay, '--no-wait');
+  expect(second).toMatchObject({ exitCode: 20, words: expect.stringContaining('add --nonce 1') });
+
+  served.finalize();
+  served.isLive = true;
+  await served.chain(...pay, '--nonce', '1');
+  expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '700' });
+});
+
 it('a repeated transfer takes a new nonce only if another action has taken the earlier one', async () => {
   const served = await ServedLedger.open();
   served.isLive = false;
@@ -89,6 +119,7 @@ it('a transaction that stays pending is submitted again after every ten polls', 
   const pollsAfter: number[] = [];
   served.forgeries['chain.submit'] = (result) => {
     if (pollsAfter.push(0) === 3) served.finalize();
+    else served.mempool.length = 0;
     return result;
   };
   served.forgeries['chain.prove'] = (result) => {

@@ -111,12 +111,7 @@ export class ServedLedger {
     this.#genesis = genesisOf(plan, { account: (name) => plan.keys[name]!.account, vote });
     this.finalize();
     writeFileSync(this.file('token'), token, { mode: 0o600 });
-    const operate = async (name: string, input: ValueMap) => {
-      const result = this.#answer(name as Name, input as never);
-      if (typeof result === 'string') return { declined: result };
-      return { result: (this.forgeries[name as Name]?.(result as never) ?? result) as Value };
-    };
-    const operations = { definitions: chainOperations, operate };
+    const operations = { definitions: chainOperations, operate: this.operate };
     const server = await serveControl({} as ControlledNode, {
       host: '127.0.0.1',
       port: 0,
@@ -127,6 +122,12 @@ export class ServedLedger {
     onTestFinished(() => server.close());
     this.#address = server.address;
   }
+
+  readonly operate = async (name: string, input: ValueMap) => {
+    const result = this.#answer(name as Name, input as never);
+    if (typeof result === 'string') return { declined: result };
+    return { result: (this.forgeries[name as Name]?.(result as never) ?? result) as Value };
+  };
 
   readonly file = (name: string): string => join(this.folder, name);
   readonly offline = (...words: readonly string[]): Promise<Said> =>
@@ -176,6 +177,7 @@ export class ServedLedger {
       ? (pauseRefusal(this.tip, transaction) ?? admissionRefusal(this.tip, transaction))
       : 'badSignature';
     if (refusal !== undefined) return refusal;
+    if (this.mempool.some((one) => transactionId(one) === transactionId(transaction))) return 'duplicate';
     this.mempool.push(transaction);
     if (this.isLive) this.finalize();
     return { id: transactionId(transaction) };

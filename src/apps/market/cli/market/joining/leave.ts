@@ -21,7 +21,14 @@ import { isBonded, readChain, sendCall, takesOffers } from './staking.ts';
 const readTimeoutMs = 30_000;
 
 /** The next proof shows what is left to do. */
-const passing: ReadonlySet<string> = new Set(['dutiesOpen', 'stillBonded', 'notMember', 'zeroAmount', 'nonceUsed']);
+const passing: ReadonlySet<string> = new Set([
+  'dutiesOpen',
+  'stillBonded',
+  'notMember',
+  'zeroAmount',
+  'nonceUsed',
+  'duplicate',
+]);
 
 /** Asks a node to leave the market, and returns whether it is leaving. Returns false if the node does not run. */
 async function tellNode(node: PartyNode<typeof memberOperations>): Promise<boolean> {
