@@ -44,7 +44,7 @@ export const readingFlags = (): Option[] => [
   ...nodeFlags(),
   new Option(
     '--checkpoint <file>',
-    "verify against this checkpoint (default: the asked validator's own word for the set)",
+    "verify against this checkpoint (default: in a member's folder its genesis, and else your validator's word for the set)",
   ),
 ];
 /** The flags of a verb that signs and sends a transaction. */

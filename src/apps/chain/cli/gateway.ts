@@ -45,12 +45,14 @@ export interface Entrance {
   readonly addresses: readonly string[];
   /** The stranger's folder, which need not exist yet. */
   readonly folder: string;
+  /** The validator whose word the owner takes for a checkpoint, by `market join --trust`. */
+  readonly trusted: string | undefined;
 }
 
 export class Gateway {
   readonly chain: string;
   readonly validators: readonly NodeId[];
-  readonly #entrance: Entrance;
+  readonly entrance: Entrance;
   readonly #terminal: Terminal;
   #visit: Promise<Visit> | undefined;
 
@@ -58,7 +60,7 @@ export class Gateway {
     const { chain, network } = entrance.genesis;
     this.chain = chain;
     this.validators = network.founders.map(({ id }) => id).filter((id) => parseNodeId(id)?.role === 'validator');
-    this.#entrance = entrance;
+    this.entrance = entrance;
     this.#terminal = terminal;
     closeAfterVerb(terminal, () => this.#close());
   }
@@ -81,7 +83,7 @@ export class Gateway {
 
   async #open(): Promise<Visit> {
     const { openVisit } = await import('../../../live/node/open/visit.ts');
-    const { genesis, addresses, folder } = this.#entrance;
+    const { genesis, addresses, folder } = this.entrance;
     return openVisit({
       ...(await this.#route()),
       opening: openingOfLedger(genesis.network.ledger)!,
@@ -96,7 +98,7 @@ export class Gateway {
   async #route(): Promise<Pick<VisitOptions, 'proxy' | 'networkKey'>> {
     const { readNodeConfiguration } = await import('../../../live/service/configuration/node-configuration.ts');
     const { transportOptionsOf } = await import('../../../live/service/start/load-node.ts');
-    const file = join(this.#entrance.folder, 'node.yaml');
+    const file = join(this.entrance.folder, 'node.yaml');
     const source = existsSync(file) ? { file, flags: {} } : { flags: { id: 'visitor-00', roster: 'roster.json' } };
     const read = await readNodeConfiguration({ ...source, environment: this.#terminal.environment, hostname: '' });
     if (read.kind === 'refused') throw new CommandRefused(problemText(read.problems[0]!));
@@ -136,5 +138,7 @@ export function gatewayOf(call: Call): Gateway | undefined {
   const words = nodeWordsIn(configuration);
   if (!isStrangerId(String(words['id']))) return undefined;
   const genesis = asOpenGenesis(parseFile('checkpoint', file, readTextFile(file)), file);
-  return enter({ genesis, addresses: textsAt(words, 'bootstrap'), folder }, call.terminal);
+  const trusting = textsAt(words, 'set').findLast((setting) => setting.startsWith('chain.checkpointFrom='));
+  const trusted = trusting?.split('=')[1];
+  return enter({ genesis, addresses: textsAt(words, 'bootstrap'), folder, trusted }, call.terminal);
 }

@@ -1,6 +1,8 @@
 /** Reads the state and the blocks of a chain from one validator, and returns only what it has verified. */
+import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { parseNodeId } from '../../../kernel/ids.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
 import { blockDigest, type Block, type Header } from '../../../protocols/chain/ledger/blocks.ts';
 import { clockOf, pausesOf } from '../../../protocols/chain/ledger/clock.ts';
@@ -11,6 +13,7 @@ import type { Certificate } from '../../../protocols/chain/simplex/votes.ts';
 import { entrySchemaOf } from './entry-schemas.ts';
 import { readFile } from './files.ts';
 import type { Call } from './flags.ts';
+import { gatewayOf } from './gateway.ts';
 import type { ModuleView } from './module-view.ts';
 import { furthestOf, validatorsOf, type Status, type Validator } from './nodes.ts';
 import { ChainFailed, type Shown } from './outcomes.ts';
@@ -23,6 +26,30 @@ const walkMax = 4_096;
 /** The verifier of `--checkpoint`, if that is given. */
 export async function ownVerifier({ flags: { checkpoint: file } }: Call): Promise<Verifier | undefined> {
   return file === undefined ? undefined : new Verifier({ ...(await readFile('checkpoint', file)), file });
+}
+
+/** The validators that a command asks. Without a verifier of its own, it believes the set that one of them names. */
+export interface Sources {
+  readonly validators: readonly Validator[];
+  readonly own: Verifier | undefined;
+}
+
+/**
+ * The nodes in a founder's folder, and one whose control server the user names, are the user's own. A stranger's
+ * validators belong to others, so a command believes there what the stranger's node believes: the genesis, or the one
+ * validator that the owner trusts.
+ */
+export async function chooseSources(call: Call): Promise<Sources> {
+  const { node, checkpoint } = call.flags;
+  const isAddress = node !== undefined && parseNodeId(node) === undefined;
+  const entrance = isAddress || checkpoint !== undefined ? undefined : gatewayOf(call)?.entrance;
+  if (entrance === undefined) return { validators: validatorsOf(call), own: await ownVerifier(call) };
+
+  const { genesis, folder, trusted } = entrance;
+  const asked = node ?? trusted;
+  const validators = validatorsOf(call, asked);
+  if (trusted !== undefined && asked === trusted) return { validators, own: undefined };
+  return { validators, own: new Verifier({ ...genesis, file: join(folder, 'genesis.json') }) };
 }
 
 /**
@@ -51,7 +78,8 @@ export async function openReader(
 
 /** Opens a `Reader` at one of the validators that the command's flags select. */
 export async function readerOf(call: Call): Promise<Reader> {
-  const { validator, status, verifier } = await openReader(validatorsOf(call), await ownVerifier(call));
+  const { validators, own } = await chooseSources(call);
+  const { validator, status, verifier } = await openReader(validators, own);
   return new Reader(validator, status, verifier, call.views);
 }
 

@@ -19,9 +19,8 @@ import {
 } from '../../../protocols/chain/ledger/transactions.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { amountOf, countOf, decimal, type Call } from './flags.ts';
-import { validatorsOf } from './nodes.ts';
 import { ChainFailed, type Shown } from './outcomes.ts';
-import { openReader, ownVerifier, Reader } from './reader.ts';
+import { chooseSources, openReader, Reader } from './reader.ts';
 import { forgetUnconfirmed, locateUnconfirmed, readUnconfirmed, saveUnconfirmed } from './unconfirmed.ts';
 import { notVerified, trustOf } from './verifier.ts';
 import { walletOf } from './wallets.ts';
@@ -256,8 +255,7 @@ async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promis
   const { account: from, sign } = walletOf(flags.from!, call);
   const givenFee = flags.fee === undefined ? undefined : amountOf(flags.fee, '--fee');
   const givenNonce = flags.nonce === undefined ? undefined : countOf(flags.nonce, '--nonce');
-  const validators = validatorsOf(call);
-  const own = await ownVerifier(call);
+  const { validators, own } = await chooseSources(call);
   let hasWaited = false;
   const { reader, fresh } = (await persisting(call, untilMs, async () => {
     try {

@@ -76,7 +76,8 @@ export class Verifier {
     }
     if ('file' in anchor && isExpired(anchor.height, header.height, anchor.unbondingBlocks)) {
       const words = `${anchor.file} has expired: block ${header.height} is an unbonding period or more after its block ${anchor.height}`;
-      throw notVerified('expired', `${words}. Get a new checkpoint from a source that you trust`);
+      const ofMember = anchor.network === undefined ? '' : ', or name a validator with `orrery market join --trust`';
+      throw notVerified('expired', `${words}. Get a new checkpoint from a source that you trust${ofMember}`);
     }
     const steps = header.epoch - anchor.set.epoch;
     if (steps < 0) {

@@ -8,9 +8,8 @@ import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { localNamesOf } from '../../../chain/cli/accounts.ts';
 import { readFile } from '../../../chain/cli/files.ts';
 import type { Call, ChainFlags } from '../../../chain/cli/flags.ts';
-import { validatorsOf } from '../../../chain/cli/nodes.ts';
 import { ChainFailed } from '../../../chain/cli/outcomes.ts';
-import { openReader, ownVerifier, Reader } from '../../../chain/cli/reader.ts';
+import { chooseSources, openReader, ownVerifier, Reader } from '../../../chain/cli/reader.ts';
 import { readState } from '../../../chain/cli/state.ts';
 import { marketView } from '../chain/market.ts';
 import { overviewOfState } from './from-state.ts';
@@ -22,15 +21,16 @@ export async function liveChainView(folder: string, flags: ChainFlags, surroundi
   const { terminal } = surroundings;
   const call: Call = { ...surroundings, flags: { ...flags, net: folder }, views: [marketView] };
   const { chain } = await readFile('checkpoint', join(folder, 'genesis.json'));
-  const own = await ownVerifier(call);
-  if (own !== undefined && own.anchor.chain !== chain) {
+  const given = await ownVerifier(call);
+  if (given !== undefined && given.anchor.chain !== chain) {
     throw new CommandRefused(`${flags.checkpoint} is a checkpoint of another chain than that of ${folder}`);
   }
   const names = localNamesOf(call);
   let newest = { height: -1, sinceMs: 0 };
 
   async function read(): Promise<LiveReading> {
-    const { validator, status, verifier } = await openReader(validatorsOf(call), own, chain);
+    const { validators, own } = await chooseSources(call);
+    const { validator, status, verifier } = await openReader(validators, given ?? own, chain);
     const reader = new Reader(validator, status, verifier, call.views);
     const overview = overviewOfState(await readState(reader), call.views, names);
     if (overview.height > newest.height) newest = { height: overview.height, sinceMs: terminal.nowMs() };

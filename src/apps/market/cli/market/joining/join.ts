@@ -81,7 +81,7 @@ async function prepare(given: JoinCall, plan: Plan): Promise<Watching | undefine
   const call = { ...given, flags: { ...given.flags, ...(trusted ? { node: trusted } : { checkpoint: file }) } };
   const folder = folderOf(call);
   const readTimeoutMs = 1_000 * countOf(call.flags.timeout!, '--timeout', 0, 86_400);
-  enter({ genesis, addresses, folder }, call.terminal);
+  enter({ genesis, addresses, folder, trusted }, call.terminal);
   const { entry: parameters } = await readChain(call, readTimeoutMs, (reader) => reader.need(parametersKey));
   const { id: node, account } = await fillFolder(folder, plan);
   if (!existsSync(joinPath(folder, 'node.yaml'))) await writeSettings(folder, node, settings.words);
