@@ -56,13 +56,17 @@ const inOrder =
   (written, input, edition) =>
     steps.reduce((section, step) => step(section, input, edition), written);
 
-/** Edition 5 brought defaults for unequal sites, 6 those for plain tables, and 7 the adaptive penalty. */
+/**
+ * Edition 5 brought defaults for unequal sites, 6 those for plain tables, and 7 the adaptive penalty. No edition has a
+ * `minGroup` that follows the number of sites.
+ */
 function addSiteDefaults({ siteDefaults, ...way }: WayWithDefaults): Step {
   return since(5, (section, input, edition) =>
     withSiteDefaults(section, input, {
       ...way,
       siteDefaults(_, facts) {
-        const defaults = siteDefaults?.(section, edition >= 6 ? facts : { ...facts, isPlainTable: false }) ?? {};
+        const todays = siteDefaults?.(section, edition >= 6 ? facts : { ...facts, isPlainTable: false }) ?? {};
+        const { minGroup: _minGroup, ...defaults } = todays;
         const { adaptivePenalty: __, ...others } = defaults;
         return edition >= 7 ? defaults : others;
       },

@@ -72,7 +72,10 @@ const Words = Schema.Struct({
     '10 Mbit/s',
     'What a peer declares to its group; it sets parts and deadlines. A list is dealt to the peers in turn.',
   ),
-  minGroup,
+  minGroup: described(
+    minGroup,
+    'The fewest members of a group. A majority of the peers rules out a fork, and is the default with sites.',
+  ),
   joinTimeout: described(
     Schema.optionalKey(DurationUs),
     'How long the first round waits for all peers, except in a queue. With sites, the default is 30s.',
@@ -166,24 +169,19 @@ const timeouts: readonly CarriedTimeout[] = [
   { ...amongPeers, key: 'stateTimeout', roundTrips: 4, transfer: transferOfState, ifTooShort: 'warning' },
 ];
 
-/** No other peer has a site's rows, so a round without it is not made up for. */
-function groupAdvice({ dataset, minGroup: least }: typeof Words.Type, peers: number): string[] {
-  if (dataset !== 'sites' || 2 * least > peers) return [];
-  const effect = `With swarm.minGroup ${least}, any ${least} of the ${peers} sites train on, and may finish without the others' rows.`;
-  return [`${effect} Raise it to the number of sites that every round must have.`];
-}
-
 /** DiLoCo's own settings suit language models and hundreds of rounds. In twenty, its outer momentum still swings. */
 function siteDefaults(section: ValueMap, input: SiteDefaultsInput): ValueMap {
   const { isUntunedTable, isWritten } = input;
-  const joinTimeout = 30 * microsPerSecond;
-  if (!isUntunedTable) return { joinTimeout };
+  // Two groups would each charge their sites' budgets, and the work of one would be dropped when they meet.
+  const majority = Math.floor(input.siteCount / 2) + 1;
+  const grouping = { joinTimeout: 30 * microsPerSecond, minGroup: Math.max(2, majority) };
+  if (!isUntunedTable) return grouping;
   if (section['method'] === 'synchronous') {
     // A round is one step.
     const length = !isWritten('rounds') && { rounds: 200, evaluateEvery: 10, rateSchedule: 'cosine' };
-    return { joinTimeout, optimizer: 'sgd', ...length };
+    return { ...grouping, optimizer: 'sgd', ...length };
   }
-  return { ...chooseTableSteps(section, input), joinTimeout, optimizer: 'sgd', outerMomentum: 0.5 };
+  return { ...chooseTableSteps(section, input), ...grouping, optimizer: 'sgd', outerMomentum: 0.5 };
 }
 
 export const swarmSection = learnerSection({
@@ -210,7 +208,6 @@ export const swarmSection = learnerSection({
   advise: (words, counts) => [
     ...adviseOnByzantine(words, counts['swarm-peer'] ?? 0),
     ...sparsityAdvice(words),
-    ...groupAdvice(words, counts['swarm-peer'] ?? 0),
     ...adviseOnSlowSteps(words, 'swarm', words.rounds * (words.method === 'diloco' ? words.localSteps : 1)),
   ],
   timeouts,

@@ -147,10 +147,17 @@ describe('a deployed node', () => {
   });
 });
 
-test('a swarm warns if half of its sites can finish without the others', () => {
-  const warns = (minGroup: number) => {
-    const words = Schema.decodeUnknownSync(swarmSection.schema)({ ...atSites, minGroup }) as ValueMap;
-    return swarmSection.advise!(words, { 'swarm-peer': 4 }).join().includes('of the 4 sites train on');
+test('by default, no two groups of sites can train side by side', () => {
+  const minGroupOf = (siteCount: number, written: object = {}): unknown => {
+    const words = { ...atSites, ...written };
+    const section = Schema.decodeUnknownSync(swarmSection.schema)(words) as ValueMap;
+    const peers = Array.from({ length: siteCount }, (_, index) => `swarm-peer-0${index}`);
+    const isWritten = (path: readonly unknown[]): boolean => String(path[1]) in words;
+    const input = { isWritten, nodes: new Map([['swarm-peer', peers]]), bandwidthBitsPerSecond: 1e9 };
+    return swarmSection.withDefaults!(section, input as never)['minGroup'];
   };
-  expect([2, 3].map(warns)).toEqual([true, false]);
+  expect([2, 3, 4, 5, 8].map((siteCount) => minGroupOf(siteCount))).toEqual([2, 2, 3, 3, 5]);
+  expect([{ rate: 0.1 }, { method: 'synchronous' }, { minGroup: 2 }].map((one) => minGroupOf(8, one))).toEqual([
+    5, 5, 2,
+  ]);
 });
