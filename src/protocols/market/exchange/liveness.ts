@@ -5,11 +5,11 @@ import type { MarketEvents } from '../events.ts';
 import { short } from '../invariants/history.ts';
 import type { MarketData } from '../observations.ts';
 
-type PartyData = { 'participant-declared': { account: string }; 'post-accepted': { job: string } };
+export type PartyData = { 'participant-declared': { account: string }; 'post-accepted': { job: string } };
 
 const { property } = observing<MarketData & MarketEvents & PartyData>();
 
-/** The name of the expectation that counts only the jobs of `market.jobs` and `market.surge`, and no posted job. */
+/** The name of the expectation that waits for the jobs of `market.jobs` and `market.surge`, and for posts until then. */
 export const scenarioJobsPhrase = 'every job of the requesters is settled';
 
 type Memory = {

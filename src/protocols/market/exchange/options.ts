@@ -239,8 +239,8 @@ function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
 function adviseOnExpectations(workload: Workload, expectedPhrases: readonly string[]): string[] {
   if (jobCountOf(workload) > 0 || !expectedPhrases.includes(scenarioJobsPhrase)) return [];
   return [
-    `market.jobs is 0, so "${scenarioJobsPhrase}" cannot hold: it counts no job of market.post. ` +
-      `Write "eventually: ${presentRequestersAreServed.name}", which counts those too.`,
+    `market.jobs is 0, so "${scenarioJobsPhrase}" cannot hold: it waits for the scenario's own jobs. ` +
+      `Write "eventually: ${presentRequestersAreServed.name}", which needs only those of market.post.`,
   ];
 }
 

@@ -10,28 +10,44 @@ import { irrelevant, observing, satisfied, unmet, violated, type Property } from
 import type { MarketEvents } from '../events.ts';
 import type { MarketData } from '../observations.ts';
 import { marketWork } from '../result/watch.ts';
-import { presentRequestersAreServed, scenarioJobsPhrase } from './liveness.ts';
+import { presentRequestersAreServed, scenarioJobsPhrase, type PartyData } from './liveness.ts';
 import { exchangeMessages } from './messages.ts';
 import { roundsAverageSettledPieces } from './shard-properties.ts';
 
-const { property } = observing<MarketData & MarketEvents>();
+const { property } = observing<MarketData & MarketEvents & PartyData>();
 
 const bringsModel = ({ status, state }: ValueMap): boolean => status === 'settled' && state !== null;
 
-/** `settled` has the requester of each job that brought it a model, and `finished` those that got all of theirs. */
-const allJobsSettle: Property<{ settled: { [job: string]: NodeId }; finished: { [node: NodeId]: true } }> = property({
+type SettledJobs = {
+  /** The requester of each job of the scenario that brought it a model. */
+  readonly settled: { [job: string]: NodeId };
+  /** The requesters that got all of those models. */
+  readonly finished: { [node: NodeId]: true };
+  /** For each job of `market.post`, whether it has brought a model or was cancelled. */
+  readonly isPostDone: { [job: string]: boolean };
+  haveAllFinished: boolean;
+};
+
+const allJobsSettle: Property<SettledJobs> = property({
   name: scenarioJobsPhrase,
   kind: 'eventually',
-  watches: ['job-concluded', 'requester-finished'],
-  start: () => ({ settled: {}, finished: {} }),
-  observe({ settled, finished }, { kind, node, data }) {
-    if (kind === 'job-concluded') {
+  watches: ['post-accepted', 'job-concluded', 'requester-finished'],
+  start: () => ({ settled: {}, finished: {}, isPostDone: {}, haveAllFinished: false }),
+  observe(memory, { kind, node, data }) {
+    const { settled, finished, isPostDone } = memory;
+    if (kind === 'post-accepted') {
+      // A repeated post is accepted again.
+      isPostDone[data.job] ??= false;
+    } else if (kind === 'requester-finished') {
+      if (Object.values(settled).filter((one) => one === node).length === data.jobs) finished[node] = true;
+      memory.haveAllFinished = Object.keys(finished).length === data.requesters;
+    } else if ('name' in data) {
       // Only a job of `market.post` has the field `name`.
-      if (bringsModel(data) && !('name' in data)) settled[data.job] = node;
-      return unmet;
+      isPostDone[data.job] = bringsModel(data) || data.status === 'cancelled';
+    } else if (bringsModel(data)) {
+      settled[data.job] = node;
     }
-    if (Object.values(settled).filter((one) => one === node).length === data.jobs) finished[node] = true;
-    return Object.keys(finished).length === data.requesters ? satisfied : unmet;
+    return memory.haveAllFinished && Object.values(isPostDone).every(Boolean) ? satisfied : unmet;
   },
 });
 
