@@ -41,7 +41,7 @@ const allJobsSettle: Property<SettledJobs> = property({
     } else if (kind === 'requester-finished') {
       if (Object.values(settled).filter((one) => one === node).length === data.jobs) finished[node] = true;
       memory.haveAllFinished = Object.keys(finished).length === data.requesters;
-    } else if ('name' in data) {
+    } else if (Object.hasOwn(data, 'name')) {
       // Only a job of `market.post` has the field `name`.
       isPostDone[data.job] = bringsModel(data) || data.status === 'cancelled';
     } else if (bringsModel(data)) {
