@@ -9,7 +9,7 @@ export type PartyData = { 'participant-declared': { account: string }; 'post-acc
 
 const { property } = observing<MarketData & MarketEvents & PartyData>();
 
-/** The name of the expectation that waits for the jobs of `market.jobs` and `market.surge`, and for posts until then. */
+/** The name of the expectation that waits for the jobs of `market.jobs` and `market.surge`, and earlier posts. */
 export const scenarioJobsPhrase = 'every job of the requesters is settled';
 
 type Memory = {
