@@ -14,8 +14,9 @@ const folder = join(repositoryRoot, 'examples', 'settings');
 const study = 'rules-against-attacks.yaml';
 const flowerApp = join('flower', 'regression.yaml');
 const pythonTrainer = 'python-trainer.yaml';
+const ownersTrainer = 'clinics-with-a-trainer.yaml';
 const scenarios = globSync('**/*.yaml', { cwd: folder, exclude: ['nodes', study] }).sort();
-const withoutPython = scenarios.filter((file) => file !== flowerApp && file !== pythonTrainer);
+const withoutPython = scenarios.filter((file) => ![flowerApp, pythonTrainer, ownersTrainer].includes(file));
 
 test.each(scenarios)('%s has no key without effect', async (file) => {
   expect((await scenarioOf(join(folder, file))).idleKeys).toEqual([]);
@@ -27,6 +28,7 @@ test.each(sampled(withoutPython, 8))('%s passes', async (file) => {
 
 test.for([
   { file: pythonTrainer, library: 'numpy', set: { 'training.trainer': `${python} softmax.py` } },
+  { file: ownersTrainer, library: 'opacus', set: { 'owner.trainer': `${python} linear.py` } },
   { file: flowerApp, library: 'flwr', set: {} },
 ])('$file passes (needs $library)', async ({ file, library, set }, context) => {
   needs(context, library);

@@ -58,7 +58,6 @@ const keysWithoutExample: Readonly<Record<string, readonly string[]>> = {
     'bundle',
     'advertise',
   ],
-  'Nobody has written an example yet': ['watchers', 'unjail', 'checkCost', 'foreignWeights', 'tuning', 'revokeAt'],
 };
 
 const readFiles = (pattern: string, exclude: readonly string[] = []): string[] =>
