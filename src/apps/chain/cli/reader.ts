@@ -7,8 +7,7 @@ import type { Head } from '../../../protocols/chain/heads.ts';
 import { blockDigest, type Block, type Header } from '../../../protocols/chain/ledger/blocks.ts';
 import { clockOf, pausesOf } from '../../../protocols/chain/ledger/clock.ts';
 import { parametersKey, type Key } from '../../../protocols/chain/ledger/entries.ts';
-import { verifyPart } from '../../../protocols/chain/ledger/state-tree.ts';
-import type { OperationResults } from '../../../protocols/chain/operations.ts';
+import { verifyPart, type ProvedPart } from '../../../protocols/chain/ledger/state-tree.ts';
 import type { Certificate } from '../../../protocols/chain/simplex/votes.ts';
 import { entrySchemaOf } from './entry-schemas.ts';
 import { readFile } from './files.ts';
@@ -121,21 +120,25 @@ export class Reader {
     if (proved.key !== key) throw notVerified('otherKey', `${this.validator.name} proved another entry than ${key}`);
     this.#checkRecent(proved.header);
     await this.verifier.checkProof(proved, this.#handoverOf);
-    this.#noteHeight(proved.header);
+    this.noteHeight(proved.header);
     return proved;
   }
 
-  /** The part of the state that begins at `start`. */
-  async part(start: string): Promise<OperationResults['chain.entries']> {
-    const part = await this.validator.ask('chain.entries', { start });
-    const { header, certificate } = part;
-    this.#checkRecent(header);
-    await this.verifier.checkFinal(header, certificate, this.#handoverOf);
-    if (!verifyPart(header.state, start, part)) {
-      throw notVerified('badProof', `block ${header.height} has other entries than those that were shown`);
+  /** The parts of the state that begin at `starts`. They are asked for together, so that most are of one block. */
+  async parts(starts: readonly string[]): Promise<(ProvedPart & { readonly header: Header })[]> {
+    const answers = await Promise.all(starts.map((start) => this.validator.ask('chain.entries', { start })));
+    const parts = [];
+    for (const [index, answer] of answers.entries()) {
+      const { header, certificate } = answer;
+      this.#checkRecent(header);
+      await this.verifier.checkFinal(header, certificate, this.#handoverOf);
+      const part = verifyPart(header.state, starts[index]!, answer);
+      if (part === undefined) {
+        throw notVerified('badProof', `block ${header.height} has other entries than those that were shown`);
+      }
+      parts.push({ ...part, header });
     }
-    this.#noteHeight(header);
-    return part;
+    return parts;
   }
 
   #checkRecent({ height }: Header): void {
@@ -156,7 +159,8 @@ export class Reader {
     }
   }
 
-  #noteHeight(header: Header): void {
+  /** Notes that the result rests on the state of this verified block. */
+  noteHeight(header: Header): void {
     const { height } = header;
     const [lowest, highest] = this.#heights ?? [height, height];
     this.#heights = [Math.min(lowest, height), Math.max(highest, height)];

@@ -1,8 +1,10 @@
 /** The whole state of a chain, read in verified parts, so that a list of its entries omits none. */
 import type { Value } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
+import type { Header } from '../../../protocols/chain/ledger/blocks.ts';
+import { clockOf } from '../../../protocols/chain/ledger/clock.ts';
 import type { Key } from '../../../protocols/chain/ledger/entries.ts';
-import { startAfter } from '../../../protocols/chain/ledger/state-tree.ts';
+import { StateCopy } from '../../../protocols/chain/ledger/state-copy.ts';
 import { isDigest } from './flags.ts';
 import { ChainFailed } from './outcomes.ts';
 import type { Reader } from './reader.ts';
@@ -10,10 +12,13 @@ import { notVerified } from './verifier.ts';
 
 /** Several times what the largest state needs. */
 const partsMax = 4_096;
+/** A validator takes 24 requests of a stranger at once. */
+const partsAtOnceMax = 8;
+/** How often a reading goes back to parts that have changed, before it gives up. */
+const repeatsMax = 256;
 
-/** Its parts may be of successive blocks, so an entry may name another that is missing. */
+/** The state after one block. */
 export interface State {
-  /** The newest block from which a part was read. */
   readonly height: number;
   /** The ledger's clock at that block, with which deadlines compare. */
   readonly clock: number;
@@ -23,17 +28,27 @@ export interface State {
 }
 
 export async function readState(reader: Reader): Promise<State> {
-  const values = new Map<string, Value>();
-  let height = 0;
-  let start: string | undefined = '';
-  for (let parts = 0; start !== undefined; parts += 1) {
-    if (parts === partsMax) throw notVerified('tooManyParts', `the state has more than ${partsMax} parts`);
-    const part = await reader.part(start);
-    for (const { key, value } of part.entries) values.set(key, value);
-    height = Math.max(height, part.header.height);
-    start = startAfter(start, part);
+  const copy = new StateCopy();
+  let starts: readonly string[] = [''];
+  let newest: Header | undefined;
+  for (let repeats = 0; repeats < repeatsMax;) {
+    const placesBefore = copy.places;
+    for (const part of await reader.parts(starts)) {
+      copy.add(part);
+      if (newest === undefined || part.header.height > newest.height) newest = part.header;
+    }
+    const header = newest!;
+    const { entries, missing } = copy.assemble(header.state);
+    if (missing.length === 0) {
+      reader.noteHeight(header);
+      return stateOf(new Map(entries.map(({ key, value }) => [key, value])), header.height, reader, clockOf(header));
+    }
+    if (copy.places > partsMax) throw notVerified('tooManyParts', `the state has more than ${partsMax} parts`);
+    if (copy.places === placesBefore) repeats += 1;
+    starts = missing.slice(0, partsAtOnceMax);
   }
-  return stateOf(values, height, reader, reader.clock);
+  const problem = `the state changes faster than ${reader.validator.name} shows it`;
+  throw new ChainFailed('unavailable', 'changing', `${problem}: try again, or name a nearer validator with --node`);
 }
 
 /** `reader` checks the form of each entry that is used. */

@@ -340,31 +340,34 @@ export function partAt(tree: StateTree, start: string): StateTreePart {
   return { entries: node.trees.flatMap(leavesOf).map(({ key, value }) => ({ key, value })), siblings };
 }
 
-const bitsOfPart = (start: string, { siblings }: StateTreePart): number[] =>
-  siblings.map((_, depth) => Number(start[depth] ?? 0));
-
-/** Whether the subtree at `start` has exactly these entries under `root`. */
-export function verifyPart(root: Digest, start: string, part: StateTreePart): boolean {
-  const { entries, siblings } = part;
-  const bits = bitsOfPart(start, part);
-  try {
-    const leaves = entries.flatMap(({ key, value }) => changeOf(key, value).leaf ?? []);
-    if (new Set(leaves.map(({ key }) => key)).size < entries.length) return false;
-    if (!leaves.every(({ path }) => bits.every((bit, depth) => bitAt(path, depth) === bit))) return false;
-    let hash = hashOfLeaves(leaves.toSorted(byPath), bits.length);
-    for (let depth = bits.length - 1; depth >= 0; depth -= 1) {
-      const sibling = siblings[depth] ?? emptyHash;
-      hash = bits[depth] === 0 ? hashOfPair(nodePrefix, hash, sibling) : hashOfPair(nodePrefix, sibling, hash);
-    }
-    return toHex(hash) === root;
-  } catch {
-    return false; // An entry has no canonical bytes, so no tree holds it.
-  }
+/** What a part shows of its tree, by hashes in hexadecimal. */
+export interface ProvedPart {
+  /** The bits of the path to the part's subtree. */
+  readonly path: string;
+  /** The entries of that subtree, and the two halves of each subtree above it. */
+  readonly subtrees: ReadonlyMap<Digest, Subtree>;
 }
 
-/** Where the next part begins; undefined after the last. */
-export function startAfter(start: string, part: StateTreePart): string | undefined {
-  const bits = bitsOfPart(start, part);
-  const turn = bits.lastIndexOf(0);
-  return turn < 0 ? undefined : `${bits.slice(0, turn).join('')}1`;
+export type Subtree = Pick<StateTreePart, 'entries'> | { readonly halves: readonly [Digest, Digest] };
+
+/** Returns undefined unless the subtree at `start` has exactly these entries under `root`. */
+export function verifyPart(root: Digest, start: string, { entries, siblings }: StateTreePart): ProvedPart | undefined {
+  const bits = siblings.map((_, depth) => Number(start[depth] ?? 0));
+  try {
+    const leaves = entries.flatMap(({ key, value }) => changeOf(key, value).leaf ?? []);
+    if (new Set(leaves.map(({ key }) => key)).size < entries.length) return undefined;
+    if (!leaves.every(({ path }) => bits.every((bit, depth) => bitAt(path, depth) === bit))) return undefined;
+    let hash = hashOfLeaves(leaves.toSorted(byPath), bits.length);
+    const subtrees = new Map<Digest, Subtree>([[toHex(hash), { entries }]]);
+    for (let depth = bits.length - 1; depth >= 0; depth -= 1) {
+      const sibling = siblings[depth] ?? emptyHash;
+      const [left, right] = bits[depth] === 0 ? [hash, sibling] : [sibling, hash];
+      if (siblings[depth] === null) subtrees.set(toHex(emptyHash), { entries: [] });
+      hash = hashOfPair(nodePrefix, left, right);
+      subtrees.set(toHex(hash), { halves: [toHex(left), toHex(right)] });
+    }
+    return toHex(hash) === root ? { path: bits.join(''), subtrees } : undefined;
+  } catch {
+    return undefined; // An entry has no canonical bytes, so no tree holds it.
+  }
 }

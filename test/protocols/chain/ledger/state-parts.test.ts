@@ -2,11 +2,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encode } from '../../../../src/kernel/codec.ts';
+import { StateCopy } from '../../../../src/protocols/chain/ledger/state-copy.ts';
 import {
   entryBytesMax,
   partAt,
   rootOf,
-  startAfter,
   treeOf,
   verifyPart,
   type StateTreePart,
@@ -15,15 +15,19 @@ import {
 
 const entriesOf = (sizes: readonly number[]) => sizes.map((size, index) => [`key/${index}`, 'x'.repeat(size)] as const);
 
-/** Each part is read from the next of the trees. */
-function walk(...trees: StateTree[]): StateTreePart[] {
+/** Each part is read from the next of the trees, and from the last tree once they are used up. */
+function read(...trees: StateTree[]) {
+  const copy = new StateCopy();
   const parts: StateTreePart[] = [];
-  for (let start: string | undefined = ''; start !== undefined; start = startAfter(start, parts.at(-1)!)) {
-    const tree = trees[parts.length % trees.length]!;
+  for (let start = ''; parts.length < 1_000;) {
+    const tree = trees[parts.length] ?? trees.at(-1)!;
     parts.push(partAt(tree, start));
-    expect(verifyPart(rootOf(tree), start, parts.at(-1)!)).toBe(true);
+    copy.add(verifyPart(rootOf(tree), start, parts.at(-1)!)!);
+    const { entries, missing } = copy.assemble(rootOf(tree));
+    if (missing.length === 0) return { tree, parts, entries };
+    start = missing[0]!;
   }
-  return parts;
+  throw new Error('the reading does not end');
 }
 
 const keysIn = (parts: StateTreePart[]): string[] => parts.flatMap(({ entries }) => entries.map(({ key }) => key));
@@ -33,7 +37,7 @@ test('the parts hold each entry once, and fit into a frame', () => {
   fc.assert(
     fc.property(anySizes, (sizes) => {
       const entries = entriesOf(sizes);
-      const parts = walk(treeOf(entries));
+      const { parts } = read(treeOf(entries));
       expect(keysIn(parts).toSorted()).toEqual(entries.map(([key]) => key).toSorted());
       for (const part of parts) expect(encode(part.entries).length).toBeLessThan(entryBytesMax);
     }),
@@ -41,14 +45,13 @@ test('the parts hold each entry once, and fit into a frame', () => {
   );
 });
 
-test('an entry that stays is listed while others come and go', () => {
+test('parts of changing states give exactly one of those states', () => {
   fc.assert(
-    fc.property(anySizes, fc.nat(8), (sizes, count) => {
-      const staying = entriesOf(sizes.slice(0, count));
-      const listed = keysIn(walk(treeOf(entriesOf(sizes)), treeOf(staying)));
-      expect(listed).toEqual(expect.arrayContaining(staying.map(([key]) => key)));
+    fc.property(fc.array(anySizes, { minLength: 2, maxLength: 5 }), (states) => {
+      const { tree, entries } = read(...states.map((sizes) => treeOf(entriesOf(sizes))));
+      expect(rootOf(treeOf(entries.map(({ key, value }) => [key, value])))).toBe(rootOf(tree));
     }),
-    { numRuns: 20 },
+    { numRuns: 10 },
   );
 });
 
@@ -56,7 +59,8 @@ test('a part that omits, adds, repeats or changes an entry is refused', () => {
   const tree = treeOf(entriesOf(Array.from({ length: 20 }, () => 1)));
   const part = partAt(tree, '1');
   const [first, ...rest] = part.entries;
-  const holds = (entries: StateTreePart['entries']): boolean => verifyPart(rootOf(tree), '1', { ...part, entries });
+  const holds = (entries: StateTreePart['entries']): boolean =>
+    verifyPart(rootOf(tree), '1', { ...part, entries }) !== undefined;
   expect(holds([...rest, first!])).toBe(true);
   const forged = [
     [],
@@ -68,5 +72,5 @@ test('a part that omits, adds, repeats or changes an entry is refused', () => {
     [...part.entries, partAt(tree, '0').entries[0]!],
   ];
   expect(forged.filter(holds)).toEqual([]);
-  expect(verifyPart(rootOf(tree), '1', partAt(tree, '0'))).toBe(false);
+  expect(verifyPart(rootOf(tree), '1', partAt(tree, '0'))).toBeUndefined();
 });

@@ -224,6 +224,24 @@ it('lists older jobs on request, from a state of several parts', async () => {
   expect((await run('market', 'jobs', '--all')).out.match(/expired/gu)).toHaveLength(120);
 });
 
+it('lists the jobs of one block, although the chain moves between the parts', async () => {
+  const { market, served, publish, run } = await serve(new TestMarket());
+  const post = { type: 'post-job', model: digest('m'), rounds: 1, reward: 1 } as const;
+  const postJobs = (): void => {
+    const deadline = market.ledger.header.height + 2;
+    market.block(Array.from({ length: 20 }, (_, ahead) => market.transaction('sponsor', { ...post, deadline }, ahead)));
+    publish();
+  };
+  for (let block = 0; block < 6; block += 1) postJobs();
+  served.forgeries['chain.entries'] = (part) => {
+    if (part.start === '') postJobs();
+    return part;
+  };
+  const { out } = await run('market', 'jobs', '--all');
+  expect(out.match(/expired/gu)).toHaveLength(140);
+  expect(out).toContain(`As of block ${market.ledger.header.height}.`);
+});
+
 it('refuses a list that omits a job, and shows an account without a list', async () => {
   const { served, run, ids } = await threeKinds();
   served.forgeries['chain.entries'] = (part) => ({
