@@ -71,7 +71,7 @@ export interface ListenOptions {
   /** Checks a ticket. Resolves to the function that takes the pipe, or to `undefined` to refuse. */
   readonly admit: (ticket: Uint8Array, remoteAddress: string) => Promise<Admission | undefined>;
   readonly refused?: ((reason: Refusal) => void) | undefined;
-  /** The folder of the decoy site that visitors without a ticket see. By default they see one small page. */
+  /** The folder of the decoy site that visitors without a ticket see. By default they get an empty 404. */
   readonly decoyFolder?: string | undefined;
   /** Makes the shaper of each pipe. */
   readonly shaper?: ((ticket: Uint8Array) => Shaper | undefined) | undefined;

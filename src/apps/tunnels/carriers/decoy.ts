@@ -46,10 +46,12 @@ function pageOf(status: number, extension: string, body: Buffer): Page {
   };
 }
 
-function notice(status: number, title: string): Page {
-  const html = `<!doctype html>\n<html><head><title>${title}</title></head><body><h1>${title}</h1></body></html>\n`;
-  return pageOf(status, '.html', Buffer.from(html));
-}
+/** Any text of ours would be the same on all servers, and a scanner could search for it. */
+const bare = (status: number, headers: Page['headers'] = {}): Page => ({
+  status,
+  headers: { ...headers, 'content-length': '0' },
+  body: Buffer.alloc(0),
+});
 
 /** Regular files by their paths in URLs. Links and names that begin with a dot are left out. */
 async function readSite(folder: string): Promise<Map<string, Page>> {
@@ -72,20 +74,17 @@ async function readSite(folder: string): Promise<Map<string, Page>> {
   return pages;
 }
 
+/** Without a folder, every request gets an empty 404, as at the many servers that have nothing for strangers. */
 export async function loadDecoy(folder: string | undefined): Promise<Decoy> {
-  const plainSite = new Map([['/index.html', notice(200, 'It works!')]]);
-  const pages =
-    folder === undefined
-      ? plainSite
-      : await readSite(folder).catch((error: Error) => {
-          throw new DecoyFailure(
-            'bad-options',
-            `The decoy site ${folder} cannot be served: ${error.message}. Name a small site's folder.`,
-          );
-        });
-  const missing = { ...(pages.get('/404.html') ?? notice(404, 'Not Found')), status: 404 };
-  const refusal = notice(405, 'Method Not Allowed');
-  const notAllowed = { ...refusal, headers: { ...refusal.headers, allow: 'GET, HEAD' } };
+  if (folder === undefined) return () => bare(404);
+  const pages = await readSite(folder).catch((error: Error) => {
+    throw new DecoyFailure(
+      'bad-options',
+      `The decoy site ${folder} cannot be served: ${error.message}. Name a small site's folder.`,
+    );
+  });
+  const missing = { ...(pages.get('/404.html') ?? bare(404)), status: 404 };
+  const notAllowed = bare(405, { allow: 'GET, HEAD' });
   return (method, path) => {
     if (method !== 'GET' && method !== 'HEAD') return notAllowed;
     const page = pages.get(decodePercents(path.endsWith('/') ? `${path}index.html` : path)) ?? missing;

@@ -105,6 +105,20 @@ describe.each(overTcp)('%s', (carrier) => {
   });
 });
 
+test('a server shows a visitor no text that all servers share', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'orrery-decoy-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const askings: Asking[] = [{ path: '/' }, { path: '/elsewhere' }, { path: '/', body: 'a=b' }];
+  for (const [options, statuses] of [
+    [{}, [404, 404, 404]],
+    [{ decoyFolder: folder }, [404, 404, 405]],
+  ] as const) {
+    const { port } = await serve('http1', options);
+    const pages = await Promise.all(askings.map((asking) => visit(port, asking)));
+    expect(pages).toMatchObject(statuses.map((status) => ({ status, text: '' })));
+  }
+});
+
 test('the decoy serves a folder, and nothing hidden, linked or outside', async () => {
   const root = mkdtempSync(join(tmpdir(), 'orrery-decoy-'));
   onTestFinished(() => rmSync(root, { recursive: true }));

@@ -149,7 +149,7 @@ test.skipIf(lacks('curl')).each([
   const { port } = await serve(carrier);
   const trust = join(folderWith('trust.pem', certificate.cert), 'trust.pem');
   const { stdout } = await run('curl', ['-si', '--noproxy', '*', '--cacert', trust, `https://127.0.0.1:${port}/`]);
-  expect(stdout).toMatch(new RegExp(`^HTTP/${version} 200.*It works!`, 'su'));
+  expect(stdout).toMatch(new RegExp(`^HTTP/${version} 404.*content-length: 0`, 'su'));
 });
 
 test.skipIf(lacks('dig'))('dig opens a session (needs dig)', async () => {
