@@ -8,7 +8,7 @@ import { buildBlock } from '../../../src/protocols/chain/ledger/execution.ts';
 import { verifyProof } from '../../../src/protocols/chain/ledger/state-tree.ts';
 import { councilBytes } from '../../../src/protocols/chain/ledger/transactions.ts';
 import { blockProposed, certified, voteCast } from '../../../src/protocols/chain/simplex/messages.ts';
-import { nullifyBallot } from '../../../src/protocols/chain/simplex/votes.ts';
+import { bitmapOf, nullifyBallot } from '../../../src/protocols/chain/simplex/votes.ts';
 import { accountOf, Cluster, node } from '../../support/chain/validator-cluster.ts';
 
 const transfer = (amount = 5) => ({ type: 'transfer', to: accountOf('bob'), amount }) as const;
@@ -234,6 +234,34 @@ describe('votes and certificates', () => {
     cluster.pass(3_000);
     show();
     expect([votesOf(cluster.pass(3_000)), cluster.of('signing-suspended').length]).toEqual([[], 1]);
+  });
+
+  test.each([
+    [[0, 1, 3], 1],
+    [[0, 1, 2], 0],
+  ])('with an empty folder, after a certificate of the seats %j, it is suspended %i times', (seats, times) => {
+    const cluster = new Cluster(4, {}, 0);
+    cluster.start(3);
+    const signatures = seats.map((seat) => cluster.vote(seat, nullify).signature);
+    const signers = bitmapOf(cluster.context(3).tip.set, seats);
+    cluster.hear(3, node(0), certified({ ballot: nullify, signers, signatures }));
+    greet(cluster);
+    expect(cluster.of('signing-suspended')).toHaveLength(times);
+    expect(votesOf(cluster.pass(5_000)).length > 0).toBe(times === 0);
+  });
+
+  test('with an empty folder, it skips the views in which it may have voted, although no peer shows a vote', () => {
+    const cluster = new Cluster(4);
+    // The others get only its proposals, so no certificate has its signature.
+    cluster.passes = ({ from, message }) => from !== node(3) || message.kind === 'BlockProposed';
+    cluster.until(() => cluster.height(0) >= 4);
+    const lastView = cluster.context(3).voter.view;
+    cluster.letters.length = 0;
+    cluster.passes = ({ message }) =>
+      Boolean(message.kind !== 'ChainStatus' || Object.assign(message, { yours: null }));
+    cluster.start(3);
+    cluster.until(() => cluster.operate(3, 'chain.status').result?.['standing'] === 'voting');
+    expect(cluster.of('signing-resumed', 3)).toMatchObject([{ view: expect.toSatisfy((view) => view >= lastView) }]);
   });
 
   test('after a restart it repeats its vote, and votes for no other block', () => {

@@ -140,6 +140,8 @@ export type ValidatorContext = {
   signer: Signer;
   /** Whether this validator has caught up with a quorum since it started, or since it lost its log. */
   isGreeted: boolean;
+  /** The number of the newest slot in which the log had a vote at the start; null once the validator may have signed. */
+  lastLoggedSlot: number | null;
   toSign: readonly Ballot[];
   unlogged: readonly Certificate[];
   /** Nothing is signed while the vault changes the signer, nor after a failed write until the next tick. */

@@ -10,10 +10,10 @@ import { withoutStale } from '../../../protocols/chain/mempool.ts';
 import { batchBlocksMax } from '../../../protocols/chain/messages.ts';
 import { certified } from '../../../protocols/chain/simplex/messages.ts';
 import { firstVoter, withOwnVote } from '../../../protocols/chain/simplex/rules.ts';
-import { quorumOf, type Certificate } from '../../../protocols/chain/simplex/votes.ts';
+import { leaderOf, quorumOf, type Certificate } from '../../../protocols/chain/simplex/votes.ts';
 import { slotNumber } from '../../../protocols/chain/vote-log.ts';
 import { newestSnapshot, snapshotPeriod, store, type ToStore } from './archive.ts';
-import { suspendSigning } from './greeting.ts';
+import { noticeVotes, suspendSigning } from './greeting.ts';
 import { branchTo, holdBlock, type Branch } from './pending-blocks.ts';
 import { tellFollowers } from './serving.ts';
 import type { ValidatorStep } from './step.ts';
@@ -67,6 +67,8 @@ export function commit(step: ValidatorStep, branch: Branch, certificate: Certifi
     items.push({ what: 'snapshot', record, value: { head, entries: entriesOf(tip.state) }, ...done });
   }
   store(step, items);
+  // A proposal is its leader's vote.
+  for (const { block } of branch) noticeVotes(step, block.header, [leaderOf(step.set, block.header.view)]);
   const senders = branch.flatMap(({ block }) => block.transactions.map(({ from }) => from));
   if (senders.length > 0) {
     context.mempool = withoutStale(context.mempool, new Set(senders), (account) => nonceOf(tip, account));

@@ -1,7 +1,8 @@
 /**
  * When a validator may sign. After each start it first catches up with a quorum, and lets its vault compare its log
- * with the votes that peers have received from it. A validator whose log is lost or old counts as faulty until it is
- * past every view that it may have voted in.
+ * with the votes that peers have received from it. It also looks for its own votes in the certificates and blocks that
+ * it catches up on. A validator whose log is lost or old counts as faulty until it is past every view that it may have
+ * voted in.
  *
  * To vote in view v + 1 it needed a certificate of v, so a quorum had reached v. A quorum of the *other* validators
  * therefore includes an honest validator that reports v or more. The validator catches up with all those reports, and
@@ -14,7 +15,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { ChainStatus } from '../../../protocols/chain/messages.ts';
 import { votesOf } from '../../../protocols/chain/simplex/tally.ts';
 import type { SignedBallot } from '../../../protocols/chain/simplex/votes.ts';
-import { compareVote, resumeAfter, slotNumber, type Signer } from '../../../protocols/chain/vote-log.ts';
+import { compareVote, resumeAfter, slotNumber, type Signer, type Slot } from '../../../protocols/chain/vote-log.ts';
 import type { Continuation, ValidatorStep } from './step.ts';
 
 export function statusFor(step: ValidatorStep, peer: NodeId, { asks }: { readonly asks: boolean }): ChainStatus {
@@ -41,6 +42,16 @@ export function statusFor(step: ValidatorStep, peer: NodeId, { asks }: { readonl
 
 export function compareWithLog(step: ValidatorStep, { ballot, signature }: SignedBallot): void {
   step.ask(changingSigner, null, compareVote.call({ ballot, signature }));
+}
+
+/**
+ * Takes note that the seats `signers` have voted in a slot of the current epoch. If this validator is among them and its
+ * log ends earlier, the log is lost or old. A validator that merely starts late finds no such vote, and signs at once.
+ */
+export function noticeVotes(step: ValidatorStep, slot: Slot, signers: readonly number[]): void {
+  const { lastLoggedSlot, signer, seat } = step.context;
+  if (lastLoggedSlot === null || signer.isSuspended || !signers.includes(seat)) return;
+  if (slotNumber(slot) > Math.max(lastLoggedSlot, signer.floor)) suspendSigning(step);
 }
 
 export function suspendSigning(step: ValidatorStep): void {
@@ -107,7 +118,11 @@ export function finishGreeting(step: ValidatorStep): void {
     context.isSigningPaused = true;
     return step.ask(changingSigner, null, resumeAfter.call({ slot: { epoch, view: view + 1 } }));
   }
+  // With an empty log, it first reads the final blocks that it knows of, because they may hold its own proposals.
+  const isLogEmpty = context.lastLoggedSlot === 0 && signer.floor === 0;
+  if (isLogEmpty && context.seat >= 0 && context.voter.final.digest !== context.tip.digest) return;
   context.isGreeted = true;
+  context.lastLoggedSlot = null;
   context.timedView = 0;
 }
 

@@ -80,6 +80,7 @@ export function firstContext(
     toForward: [],
     signer: log.signer,
     isGreeted: false,
+    lastLoggedSlot: Math.max(0, ...log.entries.filter(({ votes }) => votes.length > 0).map(slotNumber)),
     toSign: [],
     unlogged: [],
     isSigningPaused: false,

@@ -21,6 +21,7 @@ import {
   isWellFormed,
   leaderOf,
   quorumIn,
+  signersOf,
   type Ballot,
   type Certificate,
   type Evidence,
@@ -29,6 +30,7 @@ import {
 } from '../../../protocols/chain/simplex/votes.ts';
 import { certify, checkBody, checkCertificate, type Certifying } from '../../../protocols/chain/validator-acts.ts';
 import { signVotes, slotNumber } from '../../../protocols/chain/vote-log.ts';
+import { noticeVotes } from './greeting.ts';
 import type { Continuation, ValidatorStep } from './step.ts';
 
 /**
@@ -143,6 +145,7 @@ export function acceptCertificate(step: ValidatorStep, certificate: Certificate)
 export function keepCertificate(step: ValidatorStep, certificate: Certificate): void {
   const { context } = step;
   if (!isNews(context.voter, certificate.ballot)) return;
+  noticeVotes(step, certificate.ballot, signersOf(certificate.signers));
   takeTurn(step, onCertificate(context.voter, certificate.ballot));
   const isOpen = ({ view }: Ballot): boolean => view > context.voter.final.view;
   if (certificate.ballot.vote === 'finalize') {
