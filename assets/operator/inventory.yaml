@@ -123,11 +123,11 @@ entries:
   - kind: file
     names: [held-out.json*]
     roles: [worker, async-worker, swarm-peer, gossip-learner]
-    holds: Salted hashes of the ids, or else of the rows, that a site has held out throughout its present training
+    holds: Salted hashes of the ids, or else of the rows, that a site has held out throughout its present training, and throughout all its trainings
     personal: derived
     purpose: The site never scores a model on rows that it has trained that model on.
-    retention: Until the next training. The hash of an erased person goes with the site's next update.
-    deletion: Remove the file once the training has ended.
+    retention: Until the site trains on that person. The hash of an erased person goes with the site's next update.
+    deletion: Remove the file once no training will start from a model of this site.
   - kind: file
     names: [site-salt*]
     holds: Random bytes of a site that runs a user's own role

@@ -2,6 +2,7 @@
 import { counted } from '../../kernel/text/plain-words.ts';
 import type { FolderEntry } from '../data/packed-folder.ts';
 import { dropRowsWithGaps, fillFeatures } from '../data/sites/column-filling.ts';
+import { keepHeldOut } from '../data/sites/kept-held-out.ts';
 import { scaledPart } from '../data/sites/scaled-part.ts';
 import { refuseMisfits, refusingUnreadable, unfitRows } from '../data/sites/site-data.ts';
 import { openSite, openSiteTable, type SiteReading } from '../data/sites/site-opening.ts';
@@ -91,7 +92,9 @@ function readHeldOut(
   };
   const opened = openSite(site, asTrained);
   refuseMisfits(site, asTrained, opened);
-  const { samples, columns, split, persons, isLearnable, notes, warnings } = opened;
+  const { samples, columns, persons, isLearnable, notes } = opened;
+  const { split, warnings: ofSplit } = keepHeldOut(opened.split, opened, asTrained);
+  const warnings = [...opened.warnings, ...ofSplit];
   const rules = { policy, persons, treatsRowsSingly: wanted.isNoised };
   const complete = dropRowsWithGaps(split.test, columns, rules);
   const rows = complete.filter(isLearnable);
@@ -101,7 +104,7 @@ function readHeldOut(
   const heldOut = countPersons(split.test, persons);
   if (heldOut < policy.personsMin) {
     const detail = `It holds out ${counted(heldOut, 'person')}, and personsMin is ${policy.personsMin}.`;
-    throw new SiteRefused(unfitRows, detail);
+    throw new SiteRefused(unfitRows, [detail, ...ofSplit].join(' '));
   }
 
   const scored = wanted.isNoised || countPersons(rows, persons) >= policy.personsMin ? rows : [];

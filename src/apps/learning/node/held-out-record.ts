@@ -1,9 +1,10 @@
 /**
- * The file held-out.json, in which a site records what it has held out throughout its present training. After a restart
- * or an erasure, the site scores the model only on those rows (ml/data/sites/kept-held-out.ts).
+ * The file held-out.json, in which a site records what it has held out throughout its present training, and throughout
+ * all its trainings. It scores a model only on rows that the model has not seen (ml/data/sites/kept-held-out.ts).
  */
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
+import type { HeldOutRecord } from '../../../authoring/protocols/sections/sites.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
@@ -11,41 +12,60 @@ import { readNodeFile, writeNodeFile } from './node-files.ts';
 import { findTrainingOfLastRound } from './release-log.ts';
 import { showsTraining } from './site-changes.ts';
 
-const HeldOutRecord = Schema.Struct({
+const Keys = Schema.optionalKey(Schema.Union([Schema.Array(Schema.Int), Schema.Literal('unrecorded')]));
+const HeldOutFile = Schema.Struct({
   format: Schema.Literal(1),
   /** The number of the training. It is null after `privacy reset`. */
   training: Schema.NullOr(Schema.Int),
-  keys: Schema.Array(Schema.Int),
+  inTraining: Keys,
+  always: Keys,
 });
 
 const recordFileOf = (folder: string): string => join(folder, 'held-out.json');
+const readFile = (folder: string): typeof HeldOutFile.Type | undefined =>
+  readNodeFile(recordFileOf(folder), HeldOutFile, 'put back a copy, or remove it');
 
-/** Undefined if the site has not trained in this training yet. Throws `FolderRefused`. */
-export function readHeldOut(folder: string, training: number): readonly number[] | 'unrecorded' | undefined {
-  const record = readNodeFile(recordFileOf(folder), HeldOutRecord, 'put back a copy, or remove it');
-  if (record !== undefined) return record.training === training ? record.keys : undefined;
-  return findTrainingOfLastRound(folder) === training ? 'unrecorded' : undefined;
+/** What the site has held out so far. Without the file, its log shows whether it has trained. Throws `FolderRefused`. */
+export function readHeldOut(folder: string, training: number | null): HeldOutRecord {
+  const file = readFile(folder);
+  if (file !== undefined) {
+    return { always: file.always, ...(file.training === training && { inTraining: file.inTraining }) };
+  }
+  const last = findTrainingOfLastRound(folder);
+  return last === undefined ? {} : { always: 'unrecorded', ...(last === training && { inTraining: 'unrecorded' }) };
 }
 
-/** Lets the next training score on all held-out rows, although it has the same number. Throws `FolderRefused`. */
+/** Begins the record of another training, although it has the same number. Throws `FolderRefused`. */
 export const forgetHeldOut = (folder: string): void =>
-  writeNodeFile(recordFileOf(folder), { training: null, keys: [] });
+  writeNodeFile(recordFileOf(folder), { training: null, always: readHeldOut(folder, null).always });
+
+function refusingNode(work: () => void): void {
+  try {
+    work();
+  } catch (error) {
+    throw error instanceof FolderRefused ? new NodeRefused(error.message, { cause: error }) : error;
+  }
+}
+
+/** Makes the file before the site logs anything, or its log would suggest an unrecorded training. Throws `NodeRefused`. */
+export function beginHeldOut(folder: string, training: number): void {
+  refusingNode(() => {
+    if (readFile(folder) !== undefined) return;
+    writeNodeFile(recordFileOf(folder), { training, ...readHeldOut(folder, training) });
+  });
+}
 
 /** Records the keys of each reading when the site first trains on it. Its error drops the release of the update. */
 export function watchHeldOut(
   folder: string,
   training: number,
-  currentKeys: () => readonly number[] | undefined,
+  currentKeys: () => HeldOutRecord | undefined,
 ): NodeWatcher {
-  let recorded: readonly number[] | undefined;
+  let recorded: HeldOutRecord | undefined;
   const record = (): void => {
     const keys = currentKeys();
     if (keys === undefined || keys === recorded) return;
-    try {
-      writeNodeFile(recordFileOf(folder), { training, keys });
-    } catch (error) {
-      throw error instanceof FolderRefused ? new NodeRefused(error.message, { cause: error }) : error;
-    }
+    refusingNode(() => writeNodeFile(recordFileOf(folder), { training, ...keys }));
     recorded = keys;
   };
   return {

@@ -7,11 +7,14 @@ interface WithNotes {
   readonly notes: readonly string[];
 }
 
+/** What a site has held out in its present training, and in all. `unrecorded` says that it has trained without a record. */
+export type HeldOutRecord = Partial<Record<'inTraining' | 'always', readonly number[] | 'unrecorded' | undefined>>;
+
 interface SiteAccepted {
   /** They are added to the node's section. */
   readonly options: ValueMap;
   /** Identifies what the site holds out. Once it has trained, the node passes this to later readings as `heldOutSoFar`. */
-  readonly heldOutKeys?: readonly number[] | undefined;
+  readonly heldOutKeys?: HeldOutRecord | undefined;
 }
 
 /** Other nodes may be told the reason in `refused`. */
@@ -38,8 +41,7 @@ interface SitePorts {
   readonly at?: string;
   /** Random bytes that only this node knows, and that it keeps. */
   readonly secret?: Uint8Array;
-  /** Set if the site has already trained in this training. `unrecorded` says that it has kept no `heldOutKeys`. */
-  readonly heldOutSoFar?: readonly number[] | 'unrecorded' | undefined;
+  readonly heldOutSoFar?: HeldOutRecord | undefined;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   readonly write: (bytes: Uint8Array) => BlobRef;
 }

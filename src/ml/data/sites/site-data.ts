@@ -16,7 +16,7 @@ import type { Split } from '../splits.ts';
 import { dropRowsWithGaps, fillFeatures, rowsOfSmallGroups, type FillRules } from './column-filling.ts';
 import { keepHeldOut } from './kept-held-out.ts';
 import { scaledPart } from './scaled-part.ts';
-import { openSite, type OpenedSite, type SiteReading } from './site-opening.ts';
+import { openSite, type HeldOutKeys, type OpenedSite, type SiteReading } from './site-opening.ts';
 import { allows } from './site-policy.ts';
 import { SiteRefused } from './site-refused.ts';
 import { countPersons, countRowsByPerson, rowsOfPersonsIn, type Persons } from './site-split.ts';
@@ -30,8 +30,8 @@ export interface SiteParts {
   readonly scored?: Dataset;
   /** The person of each row of `test`. */
   readonly testedPersons?: Uint32Array;
-  /** Only at a live site without `privacy`: see `keepHeldOut`. */
-  readonly heldOutKeys?: readonly number[] | undefined;
+  /** Only at a live site: see `keepHeldOut`. */
+  readonly heldOutKeys?: HeldOutKeys | undefined;
   /** Whether a column identifies the persons. Otherwise each row counts as one. */
   readonly namesPersons: boolean;
   /** Whether `test` has enough persons for its metrics to leave the site. */

@@ -61,11 +61,9 @@ export interface SiteReading extends SplitRules, PersonRules {
   readonly wantsAllRows?: boolean;
   /** Whether the site is to release a noised score of the model. */
   readonly wantsScoredRows?: boolean;
-  /**
-   * Set if a live site has already trained in this training: the keys of what it has held out throughout, or
-   * `unrecorded` if it trained with Orrery 0.5.0 or an earlier version.
-   */
-  readonly heldOutSoFar?: readonly number[] | 'unrecorded' | undefined;
+  readonly heldOutSoFar?: HeldOutKeys | undefined;
+  /** Whether the first weights have learned at sites, and so perhaps in an earlier training at this one. */
+  readonly startsPersonal?: boolean | undefined;
   readonly gunzip: Gunzip;
 }
 
@@ -319,3 +317,9 @@ function countBeyondVocabulary({ shape, labels, readRow }: OwnSamples, vocabular
     return !ids.every((id) => isTokenId(id, vocabulary));
   }).length;
 }
+
+/**
+ * The keys of what a live site has held out throughout its present training, and throughout all its trainings. A list is
+ * absent before the first update. It is `unrecorded` if the site has trained with Orrery 0.5.0 or an earlier version.
+ */
+export type HeldOutKeys = Partial<Record<'inTraining' | 'always', readonly number[] | 'unrecorded' | undefined>>;

@@ -77,7 +77,8 @@ function siteOfNode(raw: RawOptions, node: string, way: TrainingWay): SiteDefini
     const policy = policyOf(prepared);
     const site = sitesIn(folderOf(raw), bytes)[0]!;
     const siteName = nameOfSite(raw, parseNodeId(node)!.index);
-    const parts = readOneSite(raw, encoding, site, policy, { ...ports, way, siteName }, wanted);
+    const startsPersonal = modelProvenance?.startsPersonal;
+    const parts = readOneSite(raw, encoding, site, policy, { ...ports, way, siteName, startsPersonal }, wanted);
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
     const notes = [`This site has ${describeParts(parts, raw, policy)}`, ...warnings];

@@ -214,7 +214,9 @@ export function readOneSite(
     siteName,
     secret,
     heldOutSoFar,
-  }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased' | 'at' | 'siteName' | 'secret' | 'heldOutSoFar'>,
+    startsPersonal,
+  }: Pick<Files, 'gunzip' | 'way'> &
+    Pick<SiteReading, 'erased' | 'at' | 'siteName' | 'secret' | 'heldOutSoFar' | 'startsPersonal'>,
   wanted: WantedStatistics | undefined,
 ): ReadSite | SiteRefused {
   const { privacy } = raw;
@@ -236,6 +238,7 @@ export function readOneSite(
     siteName,
     secret,
     heldOutSoFar,
+    startsPersonal,
     gunzip,
     sha256: sha256Pure,
   };

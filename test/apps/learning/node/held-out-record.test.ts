@@ -1,10 +1,13 @@
 /** Whatever changes at a site during a training, it scores the model on no row that it has trained on. */
+import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { SiteNode } from '../../../../src/apps/learning/node/complete-node.ts';
-import { watchHeldOut } from '../../../../src/apps/learning/node/held-out-record.ts';
+import { beginHeldOut, watchHeldOut } from '../../../../src/apps/learning/node/held-out-record.ts';
 import { ReleaseLog } from '../../../../src/apps/learning/node/release-log.ts';
 import type { BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { decodeDataset } from '../../../../src/ml/data/dataset.ts';
+import { parameterCount } from '../../../../src/ml/models/models.ts';
+import { asTrainedSection, trainedModelFile } from '../../../../src/protocols/learning/training/provenance.ts';
 import { siteDataOf, type SiteOptions } from '../../../../src/protocols/learning/training/site-options.ts';
 import { Project, scenarioOf } from '../../../deploy/project.ts';
 
@@ -18,12 +21,12 @@ function tableOf(doses: readonly number[], rowsEach?: number): string {
   return [`dose,outcome${rowsEach === undefined ? '' : ',patient_id'}`, ...rows].join('\n');
 }
 
-async function deploySite(table: string) {
+async function deploySite(table: string, more: object = {}) {
   const project = new Project();
   const sites = { classes: ['well', 'ill'], columns: { dose: { mean: 50, deviation: 32 } } };
   project.write(
     'small.yaml',
-    scenarioOf({ training: { dataset: 'sites', label: 'outcome', model: 'softmax', sites } }),
+    scenarioOf({ training: { dataset: 'sites', label: 'outcome', model: 'softmax', sites, ...more } }),
   );
   project.write('site/rows.csv', table);
   await project.deploy('systemd');
@@ -37,11 +40,22 @@ async function deploySite(table: string) {
       const rows = part && decodeDataset(network.shared.get(part), 'rows');
       return rows !== null && 'values' in rows ? [...rows.values] : [];
     };
+    beginHeldOut(project.path(data), 1);
     const watcher = watchHeldOut(project.path(data), 1, () => siteReading!.source.heldOutKeys);
     const sendUpdate = (): void => watcher.wrote({ entry: 'observed', kind: 'update-sent', data: {} });
     return { trained: dosesIn(train), tested: dosesIn(heldOut), notes: notes.join('\n'), sendUpdate };
   };
-  return { project, start };
+
+  /** Ends the training, and deploys a further one that starts from its model. */
+  const continueModel = async (): Promise<void> => {
+    const section = asTrainedSection((await project.load('worker-00')).network.sections['training']!);
+    const weights = new Uint8Array(4 * parameterCount(section.model));
+    writeFileSync(project.path('first.safetensors'), trainedModelFile(section, weights));
+    project.write(`${data}/last-site.json`, '{"format":1,"isReadByTrainer":false}');
+    await project.run(`privacy reset ${data}`);
+    await project.deploy('systemd', '--set training.start=first.safetensors');
+  };
+  return { project, start, continueModel };
 }
 
 test.each([
@@ -82,4 +96,42 @@ test.each([
   const upgraded = await start();
   upgraded.sendUpdate();
   expect([upgraded.tested.length, (await start()).tested.length]).toEqual([scored, scored]);
+});
+
+test.each([
+  ['one row more', tableOf(hundred), 'rows.csv', tableOf([100, ...hundred])],
+  ['fewer persons', tableOf(hundred, 2), 'rows.csv', tableOf(hundred.slice(30), 2)],
+  ['a larger share', tableOf(hundred, 2), 'policy.yaml', 'heldOut: 40%'],
+])('in a further training with start and %s', async (_, table, file, text) => {
+  const { project, start, continueModel } = await deploySite(table);
+  const first = await start();
+  first.sendUpdate();
+  await continueModel();
+  expect((await start()).tested).toEqual(first.tested);
+
+  project.write(`site/${file}`, text);
+  const second = await start();
+  expect(second.tested.filter((dose) => first.trained.includes(dose))).toEqual([]);
+  expect(second.notes).toContain('may have trained on them for the model of start');
+});
+
+test('the held-out rows with and without start never differ by fewer than personsMin persons', async () => {
+  const { project, start, continueModel } = await deploySite(tableOf(hundred, 1));
+  project.write('site/policy.yaml', 'person: patient_id\nheldOut: 40%\npersonsMin: 10');
+  (await start()).sendUpdate();
+  await continueModel();
+  project.write('site/policy.yaml', 'person: patient_id\nheldOut: 41%\npersonsMin: 10');
+  expect((await start()).tested).toHaveLength(31);
+});
+
+test.each([
+  ['0.5.0', false],
+  ['this version', true],
+])('a private training that %s began has held-out rows: %s', async (_, isRecorded) => {
+  const privacy = { mechanism: 'dp-sgd', epsilon: 4, delta: 0.0001 };
+  const { project, start } = await deploySite(tableOf(hundred), { privacy });
+  if (isRecorded) await start();
+  new ReleaseLog(project.path(data), 1).append({ what: 'masked update', round: 1 });
+  (await start()).sendUpdate();
+  expect((await start()).tested.length > 0).toBe(isRecorded);
 });
