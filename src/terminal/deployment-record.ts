@@ -33,6 +33,8 @@ const DeploymentRecord = Schema.Struct({
   /** Whether the folder held a deployment before it had a record. */
   hasUnrecordedFiles: Schema.Boolean,
   files: Schema.Record(Schema.String, Schema.Array(Version)),
+  /** By target and node: the volume, and the folder in it, that has the node's records. */
+  volumes: Schema.optionalKey(Schema.Record(Schema.String, Schema.Record(Schema.String, Schema.String))),
   keys: Schema.optionalKey(KeyHistory),
 });
 export type DeploymentRecord = typeof DeploymentRecord.Type;

@@ -230,3 +230,21 @@ describe('a deployment on several machines', () => {
     expect(project.read('net/d.test/client-00/node.yaml')).toContain('/dns4/d.test/');
   });
 });
+
+describe.each(['compose', 'kubernetes'])('the volumes of --target %s', (target) => {
+  const command = `deploy small.yaml --target ${target} --out net`;
+  const grouped = (machines: string): string => `${command} --set machines=${machines}`;
+
+  it('stay with their nodes when machines are made, changed or dissolved', async () => {
+    const project = new Project();
+    await project.run(grouped('[[worker-00,worker-01]]'));
+    await project.run(`${grouped('[[worker-00,worker-01]]')} --set nodes.worker=3`);
+    await expectRefusal(project, command, 'worker-00 was deployed with the volume');
+    await expectRefusal(project, grouped('[[worker-00,worker-01],[client-00,bootstrap-00]]'), 'without its records');
+
+    const stored = JSON.parse(project.read(record));
+    for (const node of ['worker-00', 'worker-01']) delete stored.volumes[target][node];
+    project.write(record, JSON.stringify(stored));
+    await project.run(command);
+  });
+});

@@ -42,6 +42,7 @@ import { changeFolder, contentOf, readRecord, rosterNamesIn } from '../../../ter
 import type { DeployFlags, Surroundings } from '../../../terminal/surroundings.ts';
 import { codeOverrides } from './deployed-code.ts';
 import { checkCarriedTimeouts } from './deployed-timeouts.ts';
+import { withVolumes } from './deployed-volumes.ts';
 import { dataWordsOf, describeApproval, findData, listRolesWithoutSite } from './deployment-data.ts';
 import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
 import { describePolicies, placePolicies, readRehearsedPolicies } from './deployment-policies.ts';
@@ -110,7 +111,7 @@ export async function deployNetwork(
     rolesWithoutSite: listRolesWithoutSite(loaded),
   };
   const target = networkTarget(plan, flags, { file: file!, loaded, data, paths: [] });
-  const record = readRecord(flags.out);
+  const record = withVolumes(readRecord(flags.out), { ...plan, shares: target.shares ?? new Map() }, flags);
   const keys: ChosenKeys = chooseKeys(flags.out, record, nodeIdsOf(plan.nodes), target.keyCopies);
   const systemAdditions = await addedBySystems(loaded, keys, flags.out);
   const route: CarrierRoute | undefined = signed && routeOf(loaded, systemAdditions.files);

@@ -56,6 +56,8 @@ export interface NetworkTarget {
   readonly keyCopies: ReadonlyMap<NodeId, string>;
   /** The folder of a node's own node.yaml within the deployment, where each process has one. */
   readonly folderOfNode?: (node: NodeId) => string | undefined;
+  /** The paths of each node's shares, where they decide on its pod. */
+  readonly shares?: NetworkPlan['shares'];
   readonly words: readonly string[];
   /** Runs when the keys are saved, and before the files are written. */
   prepareSecrets(): void;
@@ -115,6 +117,7 @@ export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags, source:
     ]),
     handOverShares: target.handOverShares,
     keyCopies: new Map(),
+    shares: inContainers.shares,
     words,
     prepareSecrets() {
       // The summary has the categories and the means of the data's columns.
