@@ -193,14 +193,20 @@ export function deletePerson(vault: ActContext, subject: string, at: string): bo
   return true;
 }
 
-/** Destroys the key of each person all of whose retentions have ended. Returns those that had one. */
-export function deleteExpired(vault: ActContext, at: string): ReadonlySet<string> {
+/** The persons who still have a key, although all of their retentions have ended. */
+export function findExpired(vault: ActContext, at: string): ReadonlySet<string> {
   const persons = enrolledPersons(vault);
   const expired = new Set(persons.filter((person) => keyOf(vault, person) !== undefined).map(({ subject }) => subject));
   for (const person of persons) {
     const consent = vault.get(personalHandles.consent(person));
     if (!isConsent(consent) || consent.retention.until > at) expired.delete(person.subject);
   }
+  return expired;
+}
+
+/** Destroys the keys of the persons of `findExpired`, and returns those persons. */
+export function deleteExpired(vault: ActContext, at: string): ReadonlySet<string> {
+  const expired = findExpired(vault, at);
   for (const subject of expired) vault.forget(personalHandles.key({ subject }));
   return expired;
 }
