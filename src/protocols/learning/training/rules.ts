@@ -64,4 +64,5 @@ export const redirectsAtOnceMax = 2;
 
 /** What to do when workers are rounds ahead of their committee. A second update for a round could reveal their data. */
 export const lostRoundsAdvice =
-  'Workers repeat no round: if the aggregators have lost rounds, begin another training (docs/operate/recovery.md)';
+  'Workers repeat no round: if the aggregators have lost rounds, begin another training (docs/operate/recovery.md). ' +
+  'If this is another training, stop each worker and run `orrery privacy reset` on its folder';
