@@ -40,8 +40,6 @@ def describe_module_base(name, model, state):
     # Even an empty list tells the loader that peft's copies were checked, and are not drawn.
     if exceptions or any(UNUSED_COPY_OF_PEFT in key for key in restorable):
         described["exceptions"] = exceptions
-    if settings := describe_adapter(model):
-        described["adapter"] = settings
     return described
 
 

@@ -23,7 +23,7 @@ class BaseCheck:
         is_comparable = metadata.get("orrery.model") != "file"
         self._sha256 = None if other_base or not is_comparable else metadata.get("orrery.base.sha256")
         self._exceptions = json.loads(metadata.get("orrery.base.exceptions", "null"))
-        self._adapter = json.loads(metadata.get("orrery.base.adapter", "{}"))
+        self._adapter = json.loads(metadata.get("orrery.adapter", "{}"))
         # For each module, a digest of some of its values, and whether its base fitted when it had them.
         self._checked_modules = weakref.WeakKeyDictionary()
 

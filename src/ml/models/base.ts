@@ -18,10 +18,6 @@ export const Base = Schema.Struct({
   exceptions: Schema.optionalKey(
     Schema.Array(Schema.String.check(Schema.isMaxLength(256))).check(Schema.isMaxLength(4_096)),
   ),
-  /** The settings of peft that no tensor shows, such as `lora_alpha`. A loader compares them with its own. */
-  adapter: Schema.optionalKey(
-    Schema.Record(Schema.String, Schema.String.check(Schema.isMaxLength(64))).check(Schema.isMaxProperties(256)),
-  ),
 });
 export type Base = typeof Base.Type;
 
@@ -30,7 +26,6 @@ export const baseMarks = {
   name: 'orrery.base',
   sha256: 'orrery.base.sha256',
   exceptions: 'orrery.base.exceptions',
-  adapter: 'orrery.base.adapter',
 } as const;
 
 export const baseWords = (base: Base | undefined): string =>

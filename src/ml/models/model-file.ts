@@ -16,7 +16,7 @@
  * - `orrery.personal`: present if the model has learned from enrolled rows or the data of sites.
  * - `orrery.base`, `orrery.base.sha256`: the frozen tensors that the model needs, and the file lacks.
  * - `orrery.base.exceptions`: as JSON, the buffers that belong to the base, and the absent parameters that do not.
- * - `orrery.base.adapter`: as JSON, the settings of peft that change the model's outputs, such as `lora_alpha`.
+ * - `orrery.adapter`: as JSON, the settings of peft that change the model's outputs, such as `lora_alpha`.
  * - `orrery.predictor`: present if a user's own function predicts with the file's tensors.
  * - `orrery.version`: the version of Orrery that wrote the file, which platform/model-version.ts adds.
  */
@@ -47,9 +47,8 @@ export function modelFileOf(model: Model, blob: Uint8Array, metadata: Metadata =
   const base = baseOf(model);
   const baseMetadata = base && { [baseMarks.name]: base.name, [baseMarks.sha256]: base.sha256 };
   const exceptions = base?.exceptions && { [baseMarks.exceptions]: JSON.stringify(base.exceptions) };
-  const adapter = base?.adapter && {
-    [baseMarks.adapter]: JSON.stringify(base.adapter, Object.keys(base.adapter).sort()),
-  };
+  const settings = model.name === 'process' ? model.adapter : undefined;
+  const adapter = settings && { 'orrery.adapter': JSON.stringify(settings, Object.keys(settings).sort()) };
   return writeSafetensors(tensors, { ...metadata, ...baseMetadata, ...exceptions, ...adapter, ...predictorMetadata });
 }
 

@@ -145,6 +145,10 @@ export const ProcessModel = Schema.Struct({
   /** Tells the trainers of one simulation apart. */
   programName: Schema.optionalKey(Schema.String),
   base: Schema.optionalKey(Base),
+  /** The settings of peft that no tensor shows, such as `lora_alpha`. A loader compares them with its own. */
+  adapter: Schema.optionalKey(
+    Schema.Record(Schema.String, Schema.String.check(Schema.isMaxLength(64))).check(Schema.isMaxProperties(256)),
+  ),
   /** Set if the samples are texts. `operations` are then those of a token. */
   readsText: Schema.optionalKey(Schema.Boolean),
   /** The tensors with `viewOf` that are no part of the weights. A user may still name them. */

@@ -64,6 +64,7 @@ class Training:
             patch.setattr(drawn, "_run_probe", lambda _head: digests)
             patch.setattr(channel, "is_serving", True)
             reply, parts = self.server.answer({**self.head, "call": "initialize"}, {})
+        self.adapter_metadata = {"orrery.adapter": json.dumps(reply["adapter"])} if "adapter" in reply else {}
         travelling = [(tensor, np.array(part)) for tensor, part in zip(reply["tensors"], parts) if "viewOf" not in tensor]
         self.tensors, self.weights = [tensor for tensor, _ in travelling], np.concatenate([part for _, part in travelling])
 
@@ -81,7 +82,8 @@ class Training:
         metadata = {"orrery.encoding": json.dumps(encoding)}
         if base := reply.get("base"):
             metadata.update({"orrery.base": base["name"], "orrery.base.sha256": base["sha256"]})
-            metadata.update({f"orrery.base.{key}": json.dumps(base[key]) for key in ("exceptions", "adapter") if key in base})
+            metadata.update({"orrery.base.exceptions": json.dumps(base["exceptions"])} if "exceptions" in base else {})
+        metadata.update(self.adapter_metadata)
         save_file(named, "model.safetensors", metadata)
         return reply
 
@@ -193,8 +195,9 @@ def test_frozen_lora_matrices_are_saved_and_the_base_is_recognised():
 
 
 @pytest.mark.parametrize("change", [{"lora_alpha": 32}, {"use_rslora": True}, {"alpha_pattern": {"query": 32}}])
-def test_a_setting_that_keeps_all_shapes_must_be_that_of_the_training(change):
-    Training(maker("encoder", lora(lora_alpha=8, lora_dropout=0.1)), "classes").train()
+@pytest.mark.parametrize("base", ["tiny", None])
+def test_a_setting_that_keeps_all_shapes_must_be_that_of_the_training(change, base):
+    Training(maker("encoder", lora(lora_alpha=8, lora_dropout=0.1)), "classes", base=base).train()
     trained = TrainedModel("model.safetensors")
     with pytest.raises(ValueError, match=f"was trained with {next(iter(change))}="):
         trained.save_adapter(maker("encoder", lora(**change)), "adapter")
