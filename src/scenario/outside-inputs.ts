@@ -1,7 +1,9 @@
 /**
- * Digests of what runs read besides their scenario, role files and data files: the packages that roles import, and the
- * data of a user's project. Hunts and studies add them to the keys of their results, so that they take no result from
- * before a change. The digests hold no path or time of this machine, because the workers of a queue must get the same.
+ * Digests of what runs read besides their scenario, role files and data files: the packages that roles import, the data
+ * of a user's project, and the packages and data that a trainer states. Hunts and studies add them to the keys of their
+ * results, so that they take no result from before a change.
+ *
+ * The digests hold no path or time of this machine, because the workers of a queue must get the same.
  */
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -13,7 +15,7 @@ import { isToolFolder } from '../platform/subprocesses/folder-copy.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { codeOf, roleFilesOf } from './roles/role-files.ts';
-import { namedProgram } from './subprocesses/programs.ts';
+import { namedProgram, programOf } from './subprocesses/programs.ts';
 
 /** Beyond these limits of one folder, only the sizes of files count, and further files do not count. */
 const readBytesMax = 64 * 1024 * 1024;
@@ -97,7 +99,14 @@ export function digestOutsideInputs(
   scenario: ResolvedScenario,
   registry: Registry,
   file: string,
+  files: ReadonlyMap<string, Uint8Array>,
 ): Readonly<Record<string, string>> {
-  const lines = [...describePackages(roleFilesOf(scenario, file)), ...describeProject(scenario, registry, file)];
+  const program = programOf(files);
+  const ofTrainers = [program, ...(program?.further ?? [])].flatMap((one) => one?.outsideInputs ?? []);
+  const lines = [
+    ...describePackages(roleFilesOf(scenario, file)),
+    ...describeProject(scenario, registry, file),
+    ...ofTrainers,
+  ];
   return lines.length === 0 ? {} : { '/outside inputs': digestOfText(lines.join('\n')) };
 }

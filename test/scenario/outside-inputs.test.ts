@@ -73,7 +73,7 @@ test.each([
   });
   const loaded = await loadScenario({ file, overrides: [], systems });
   if (loaded.kind === 'refused') throw new Error(JSON.stringify(loaded.problems));
-  const digest = (): string => JSON.stringify(digestOutsideInputs(loaded.scenario, loaded.registry, file));
+  const digest = (): string => JSON.stringify(digestOutsideInputs(loaded.scenario, loaded.registry, file, new Map()));
 
   const before = digest();
   write(folder, { [name]: '2' });

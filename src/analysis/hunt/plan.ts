@@ -280,7 +280,7 @@ export async function planScenario(
   const keyedRoot = keyed?.kind === 'opened' ? withProjectDefaults(keyed.root, registry) : root;
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
-  const outsideInputs = digestOutsideInputs(scenario, registry, file);
+  const outsideInputs = digestOutsideInputs(scenario, registry, file, data.files);
   const knownFailures = listKnownFailures(loaded);
   return {
     kind: 'planned',

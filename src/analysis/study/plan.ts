@@ -268,7 +268,7 @@ class Planner {
     const dateOverrides = listDateOverrides(loaded.scenario, loaded.registry, data.files);
     for (const override of dateOverrides) this.#dateOverrides.add(override);
     this.#runs.push({
-      ...this.#named(cell, seed, { scenario, registry: loaded.registry }, digests),
+      ...this.#named(cell, seed, { scenario, registry: loaded.registry }, data.files, digests),
       changes: [...changes, ...switches],
     });
   }
@@ -305,12 +305,13 @@ class Planner {
     cell: Cell,
     seed: number,
     { scenario, registry }: Pick<LoadedScenario, 'scenario' | 'registry'>,
+    files: ReadonlyMap<string, Uint8Array>,
     digests: ValueMap,
   ): Omit<PlannedRun, 'changes'> {
     const roleFiles = this.#roleFiles(scenario);
     const outsideInputs = this.#outsideInputs.getOrInsertComputed(
       JSON.stringify([roleFiles, programKey(scenario, registry)]),
-      () => digestOutsideInputs(scenario, registry, this.#scenarioFile),
+      () => digestOutsideInputs(scenario, registry, this.#scenarioFile, files),
     );
     const key: RunKey = {
       code: codeId(),
