@@ -72,7 +72,7 @@ import { Count } from 'orrery';
 import ticker from './ticker.ts';
 
 fc.configureGlobal({ seed: ${testSeed} });
-fc.assert(fc.property(valuesOf(Count), (seed) => actorHarness(ticker, { seed }).pass(10_000).finished));
+await fc.assert(fc.property(valuesOf(Count), (seed) => actorHarness(ticker, { seed }).pass(10_000).finished));
 await assertScenario({ scenario: 'ticking.yaml', faults: { kinds: ['pause'], nodes: ['ticker-00'], untilMs: 500 } }, { numRuns: 3 });
 const run = await runScenario('ticking.yaml', { roles: [ticker] });
 const history = historyOf(run.observations, ({ kind, node }) =>

@@ -26,7 +26,7 @@ const oneOfEachType = (): AnyValue => fc.constantFrom<Value>(null, false, 0, 'ot
  * import { Count } from 'orrery';
  * import { nearMissesOf } from 'orrery/testing';
  *
- * export const doubtfulCounts = fc.sample(nearMissesOf(Count.ast), 10);
+ * export const doubtfulCounts = await fc.sample(nearMissesOf(Count.ast), { numRuns: 10 });
  * ```
  */
 export function nearMissesOf(ast: SchemaAST.AST): AnyValue {

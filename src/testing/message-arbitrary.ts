@@ -32,7 +32,7 @@ export interface MessageChoice {
  *
  * const actor = actorHarness(ponger);
  * const pings = messagesOf(ping, { kinds: ['Ping'] });
- * fc.assert(fc.property(pings, (message) => actor.hear('pinger-00', message).sent.length === 1));
+ * await fc.assert(fc.property(pings, (message) => actor.hear('pinger-00', message).sent.length === 1));
  * ```
  */
 export function messagesOf(protocol: ProtocolDefinition, choice: MessageChoice = {}): FastCheck.Arbitrary<Message> {
@@ -66,7 +66,8 @@ function messagesOfKind(
  * import { ping, ponger } from './ping.ts';
  *
  * const actor = actorHarness(ponger);
- * fc.assert(fc.property(hostileMessagesOf(ping), (message) => actor.hear('pinger-00', message).sent.length === 0));
+ * const hostile = hostileMessagesOf(ping);
+ * await fc.assert(fc.property(hostile, (message) => actor.hear('pinger-00', message).sent.length === 0));
  * ```
  */
 export function hostileMessagesOf(

@@ -9,9 +9,10 @@ import type * as FastCheck from 'fast-check';
 import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
 import { anObject, callUser, checkAnswer, warnOnce } from '../kernel/user-code/user-calls.ts';
 import type { ActorHarness } from './actor-harness.ts';
+import { checkPropertyNow } from './check-property.ts';
 import { fc } from './fast-check.ts';
 import { replayWords } from './replay-words.ts';
-import { reportEarlyEnd } from './time-limits.ts';
+import { reportEarlyEnd, warnOfIgnoredLimits } from './time-limits.ts';
 
 /** One step of the model and the actor. */
 export interface ModelStep<Model> {
@@ -105,7 +106,7 @@ export function modelTest<Model extends object>(
   parameters: FastCheck.Parameters<unknown> = {},
 ): void {
   const { steps, agree, stepsMax = 40, replayPath } = options;
-  if (parameters.timeout !== undefined) {
+  if ('timeout' in parameters) {
     warnOnce('`timeout` has no effect in modelTest, whose runs are synchronous: use `interruptAfterTimeLimit`');
   }
   const both = steps.map((drawn) => drawn.map((step) => new StepCommand(step, agree)));
@@ -114,10 +115,11 @@ export function modelTest<Model extends object>(
     const run = runOf(sequence, options);
     if (run.error !== undefined) throw run.error;
   });
-  const details = fc.check(
+  const details = checkPropertyNow(
     property,
     parameters as FastCheck.Parameters<[Iterable<FastCheck.Command<Model, ActorHarness>>]>,
   );
+  warnOfIgnoredLimits(parameters, details);
   if (details.counterexample === null) return reportEarlyEnd(details);
   // The counterexample is run once more to get its inputs; an actor is a fold, so they are the same.
   const { actor, error } = runOf(details.counterexample[0], options);

@@ -43,7 +43,7 @@ function honestUpdatesOf(count: number, dimensions: number): FastCheck.Arbitrary
  *
  * const median = makeRule({ aggregate: 'median' });
  * const rounds = attackedRoundsOf({ workers: 15, byzantine: 3, attacks: builtInAttacks });
- * fc.assert(fc.property(rounds, (round) => playRound(median, round).kappa <= 10));
+ * await fc.assert(fc.property(rounds, (round) => playRound(median, round).kappa <= 10));
  * ```
  */
 export function attackedRoundsOf(choice: RoundChoice): FastCheck.Arbitrary<AttackedRound> {

@@ -24,6 +24,7 @@ import { counted } from '../kernel/text/plain-words.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
 import { maskText } from '../platform/masking.ts';
 import { countLadderSeeds } from '../scenario/faults/attack-ladder.ts';
+import { checkProperty } from './check-property.ts';
 import { fc } from './fast-check.ts';
 import { faultsOf, keepFittingFaults, type FaultChoice, type FaultInWords } from './fault-arbitrary.ts';
 import { keepDefaults, keepFailure } from './kept-failure.ts';
@@ -38,7 +39,7 @@ import {
   type ScenarioRun,
   type ScenarioSource,
 } from './run-scenario.ts';
-import { describeEarlyEnd, reportEarlyEnd } from './time-limits.ts';
+import { describeEarlyEnd, reportEarlyEnd, warnOfIgnoredLimits } from './time-limits.ts';
 
 /** The drawn values of one run. */
 export type ScenarioCase = {
@@ -84,8 +85,9 @@ const acceptedByDefault: readonly VerdictClass[] = ['pass', 'vacuous'];
  * import * as fc from 'fast-check';
  * import { ScenarioFailed, scenarioProperty } from 'orrery/testing';
  *
- * const { errorInstance } = await fc.check(await scenarioProperty({ scenario: 'ping.yaml', accepted: ['fail'] }));
- * errorInstance instanceof ScenarioFailed && errorInstance.run.verdict; // => 'pass'
+ * const property = await scenarioProperty({ scenario: 'ping.yaml', accepted: ['fail'] });
+ * const cause = await fc.assert(property).catch((error: Error) => error.cause);
+ * cause instanceof ScenarioFailed && cause.run.verdict; // => 'pass'
  * ```
  */
 export class ScenarioFailed extends Error {
@@ -113,7 +115,8 @@ export class ScenarioFailed extends Error {
  * import * as fc from 'fast-check';
  * import { casesOf } from 'orrery/testing';
  *
- * export const tenCases = fc.sample(await casesOf({ scenario: 'ping.yaml', faults: { kinds: ['kill'] } }), 10);
+ * const cases = await casesOf({ scenario: 'ping.yaml', faults: { kinds: ['kill'] } });
+ * export const tenCases = await fc.sample(cases, { numRuns: 10 });
  * ```
  */
 export async function casesOf(property: ScenarioPropertyOptions): Promise<FastCheck.Arbitrary<ScenarioCase>> {
@@ -131,12 +134,13 @@ function loadWritten({ faults: _drawn, ...options }: ScenarioPropertyOptions): P
 async function makeProperty(
   options: ScenarioPropertyOptions,
   check: (drawn: ScenarioCase) => Promise<void>,
-): Promise<FastCheck.IAsyncProperty<[ScenarioCase]>> {
+): Promise<ReturnType<typeof FastCheck.asyncProperty<[ScenarioCase]>>> {
   const loaded = await loadWritten(options);
   const ladderSeeds = countLadderSeeds(loaded.root, loaded.registry);
   // fast-check gives the number of a case only to its property, and not to the arbitraries.
   let caseIndex = Infinity;
   const seeds = options.seeds ?? anySeed().map((seed) => (caseIndex < ladderSeeds ? caseIndex + 1 : seed));
+  // Version 5 keeps this name for `property`, and version 4 awaits a predicate only under it.
   const property = fc.asyncProperty(makeCases(options, loaded, seeds), check);
   const generate = property.generate.bind(property);
   property.generate = (random, runId) => {
@@ -174,7 +178,7 @@ function makeCases(
  */
 export async function scenarioProperty(
   options: ScenarioPropertyOptions,
-): Promise<FastCheck.IAsyncProperty<[ScenarioCase]>> {
+): Promise<ReturnType<typeof FastCheck.asyncProperty<[ScenarioCase]>>> {
   return makeProperty(options, async (drawn) => {
     await runCase(options, drawn);
   });
@@ -280,7 +284,8 @@ async function checkCases(
     }
   });
   try {
-    const details = await fc.check(property, parameters);
+    const details = await checkProperty(property, parameters);
+    warnOfIgnoredLimits(parameters, details);
     return { details, evidence, hitFaults, failed };
   } finally {
     underWay?.abort();

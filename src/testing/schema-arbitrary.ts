@@ -40,7 +40,7 @@ const absent = Symbol('absent');
  * import { Count } from 'orrery';
  * import { valuesOf } from 'orrery/testing';
  *
- * fc.assert(fc.property(valuesOf(Count), (count) => count >= 0));
+ * await fc.assert(fc.property(valuesOf(Count), (count) => count >= 0));
  * ```
  */
 export function valuesOf<S extends Schema.Constraint>(schema: S): FastCheck.Arbitrary<S['Type']> {

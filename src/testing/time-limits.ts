@@ -1,31 +1,37 @@
-/** Tells what the time limits of fast-check have done to a test that found no failing case. */
+/** Tells why fast-check has ended a test early, if the test has found no failing case. */
 import type { RunDetails } from 'fast-check';
 import { counted } from '../kernel/text/plain-words.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
-import { fc } from './fast-check.ts';
+import { hasFailed } from './check-property.ts';
 
-/** The number of runs that fast-check makes unless it is given one. */
+/** What fast-check does unless a parameter says otherwise. */
 const runsByDefault = 100;
+const skipsPerRunByDefault = 100;
 
-/** Says that a time limit ended the test before it had made all its runs; undefined if none did. */
+/** Says that the test ended before it had made all its runs, and why; undefined if it made them. */
 export function describeEarlyEnd<Values>(details: RunDetails<Values>): string | undefined {
-  const { numRuns = runsByDefault, interruptAfterTimeLimit, skipAllAfterTimeLimit } = details.runConfiguration;
+  const { numRuns = runsByDefault, maxSkipsPerRun = skipsPerRunByDefault } = details.runConfiguration;
   const after = `ended the test after ${details.numRuns} of ${counted(numRuns, 'run')}`;
-  if (details.interrupted) {
-    // The plugin of the same name does not show its limit.
-    const limit = interruptAfterTimeLimit === undefined ? '' : ` of ${interruptAfterTimeLimit} ms`;
-    return `the time limit \`interruptAfterTimeLimit\`${limit} ${after}`;
-  }
-  if (skipAllAfterTimeLimit === undefined || !details.failed) return undefined;
-  return `the time limit \`skipAllAfterTimeLimit\` of ${skipAllAfterTimeLimit} ms ${after}`;
+  if (details.numSkips > numRuns * maxSkipsPerRun) return `the limit on skipped cases \`maxSkipsPerRun\` ${after}`;
+  return details.interrupted ? `the time limit \`interruptAfterTimeLimit\` ${after}` : undefined;
 }
 
 /** Throws if fast-check has failed a test without a failing case, and warns if a test has passed with fewer runs. */
 export function reportEarlyEnd<Values>(details: RunDetails<Values>): void {
   const earlyEnd = describeEarlyEnd(details);
   if (details.failed && earlyEnd === undefined) {
-    throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
+    const cause = details.errorInstance;
+    throw new Error(`a plugin of fast-check failed before the first run: ${String(cause)}`, { cause });
   }
-  if (details.failed) throw new Error(`${earlyEnd}, and no run had failed: raise the limit, or lower \`numRuns\``);
+  if (hasFailed(details)) throw new Error(`${earlyEnd}, and no run had failed: raise the limit, or lower \`numRuns\``);
   if (earlyEnd !== undefined) warnOnce(earlyEnd);
+}
+
+/** Warns of a time limit that was given as a parameter and not taken. Version 5 takes time limits only as plugins. */
+export function warnOfIgnoredLimits<Values>(parameters: object, { runConfiguration }: RunDetails<Values>): void {
+  for (const name of ['timeout', 'interruptAfterTimeLimit']) {
+    if (name in parameters && !(name in runConfiguration)) {
+      warnOnce(`fast-check ignores the parameter \`${name}\`: write \`plugins: [fc.${name}(milliseconds)]\``);
+    }
+  }
 }

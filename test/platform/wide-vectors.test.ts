@@ -42,7 +42,7 @@ test('kernels of any shape leave the same memory', ({ skip }) => {
   if (process.arch !== 'x64') return skip('wide vectors need x86-64');
   const side = (max: number) => fc.integer({ min: 1, max });
   fc.assert(
-    fc.property(side(300), side(20), side(48), (...shape) => {
+    fc.property(fc.tuple(side(300), side(20), side(48)), (shape) => {
       expect(memoryAfter(wide!, ...shape).equals(memoryAfter(narrow, ...shape))).toBe(true);
     }),
     { numRuns: 50 },

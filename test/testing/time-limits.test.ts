@@ -28,11 +28,8 @@ function createTimeout() {
   return { plugin, expire: () => expired.resolve({ error: new Error('Property timeout') }) };
 }
 
-test.for([
-  ['a parameter', () => ({ timeout: 1 })],
-  ['a plugin', () => ({ plugins: [fc.timeout(1)] })],
-] as const)('a time-out by %s is named, with its case', async ([, limit]) => {
-  await expect(check({ require: never }, { seed: 1, numRuns: 2, ...limit() })).rejects.toThrow(
+test('a time-out is named, with its case', async () => {
+  await expect(check({ require: never }, { seed: 1, numRuns: 2, plugins: [fc.timeout(1)] })).rejects.toThrow(
     /gave up a run.*timeout: exceeded limit of 1 milliseconds\nthe case: .*seed[^]*again: \{ seed: 1/u,
   );
 });
@@ -58,10 +55,26 @@ const testModel = (parameters: object): void =>
     parameters,
   );
 
-test.for(['interruptAfterTimeLimit', 'skipAllAfterTimeLimit'])('%s before the first run is named', async (limit) => {
-  const message = `the time limit \`${limit}\` of 0 ms ended the test after 0 of 5 runs, and no run had failed`;
-  await expect(check({}, { numRuns: 5, [limit]: 0 })).rejects.toThrow(message);
-  expect(() => testModel({ numRuns: 5, [limit]: 0 })).toThrow(message);
+/** Skips every case, as a precondition that never holds does. */
+const skipAll = () => ({ decorateRun: () => () => new fc.PreconditionFailure() });
+const failSetUp = () => ({
+  beforeAll() {
+    throw new Error('no database');
+  },
+});
+
+test.for([
+  ['the time limit `interruptAfterTimeLimit` ended the test after 0 of 5 runs', fc.interruptAfterTimeLimit(0)],
+  ['the limit on skipped cases `maxSkipsPerRun` ended the test after 0 of 5 runs', skipAll],
+] as const)('a test fails if %s', async ([message, plugin]) => {
+  const parameters = { numRuns: 5, plugins: [plugin] };
+  await expect(check({}, parameters)).rejects.toThrow(`${message}, and no run had failed`);
+  expect(() => testModel(parameters)).toThrow(`${message}, and no run had failed`);
+});
+
+test('a test fails if a plugin cannot start', async () => {
+  await expect(check({}, { plugins: [failSetUp] })).rejects.toThrow('before the first run: Error: no database');
+  expect(() => testModel({ plugins: [failSetUp] })).toThrow('a plugin of fast-check is asynchronous or has failed');
 });
 
 /** Interrupts a test after two runs, in the way of the plugin `interruptAfterTimeLimit`. */
@@ -72,13 +85,25 @@ function interruptThirdRun() {
   return { decorateRun };
 }
 
-test('a test that passes with fewer runs says so, and fails if that was asked for', async () => {
+/** Fails a test after its runs, in the way of the option `failOnInterrupt`. */
+const refuseAtEnd = () => ({
+  onAllRunsComplete() {
+    throw new Error('too few runs');
+  },
+});
+
+test('a test that passes with fewer runs says so, and fails if a plugin asks for that', async () => {
   const printed = capturePrinted();
   await check({}, { numRuns: 5, plugins: [interruptThirdRun] });
   testModel({ numRuns: 6, plugins: [interruptThirdRun] });
   expect(printed()).toMatch(/ended the test after 2 of 5 runs[^]*ended the test after 2 of 6 runs/u);
-  const strict = { plugins: [interruptThirdRun], markInterruptAsFailure: true };
-  await expect(check({}, strict)).rejects.toThrow('after 2 of 100 runs, and no run had failed');
+  await expect(check({}, { numRuns: 1, plugins: [refuseAtEnd] })).rejects.toThrow('too few runs');
+});
+
+test('a time limit that fast-check ignores is named, with the plugin that replaces it', async () => {
+  const printed = capturePrinted();
+  await check({}, { numRuns: 1, interruptAfterTimeLimit: 1 });
+  expect(printed()).toContain('write `plugins: [fc.interruptAfterTimeLimit(milliseconds)]`');
 });
 
 test('modelTest says that `timeout` has no effect', () => {

@@ -21,6 +21,10 @@ test.each([
   ["import { randomInt as draw } from 'node:crypto';", 'draw'],
   ['crypto.getRandomValues(bytes);', 'draw'],
   ['fc.resetConfigureGlobal();', 'draw'],
+  ["test('a', () => { fc.assert(holds); });", 'not awaited'],
+  ['expect(() => fc.assert(holds)).not.toThrow();', 'not awaited'],
+  ['expect(fc.assert(holds)).toBeDefined();', 'not awaited'],
+  ["import { assert } from 'fast-check';", 'not awaited'],
   ["test('a', () => run('--world', 'memory', '--set', 'network.loss=2%'));", 'live run'],
 ])('%s is found in a test, and only there', (text, words) => {
   expect(findingsOf(`// Zoë\n${text}`)).toMatchObject([{ what: expect.stringContaining(words) }]);
@@ -30,6 +34,7 @@ test.each([
 test.each([
   'while (!isDone()) await sleep(5);',
   'await expect.poll(read, patiently).toBe(1);',
+  'await fc.assert(holds); await expect(fc.assert(fails)).rejects.toThrow();',
   "test('a', () => {}, 1_200_000);",
   'expect(performance.now() - begun).toBeGreaterThan(10);',
   'server.listen(0); other.listen(await freePort());',

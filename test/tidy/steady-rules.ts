@@ -116,6 +116,14 @@ const rules: readonly Rule[] = [
     except: [...tripwireTests, 'support/learning/planted-trainer', 'end-to-end/journeys/naive-bayes'],
   },
   {
+    what: 'a property that is not awaited, so that its test passes whatever it finds',
+    instead: 'import fast-check as `fc`, and write `await fc.assert(…)`',
+    find: ({ calls, imports }) => [
+      ...calls.filter(({ name, isAwaited }) => /^(?:fc\s*\.assert|forPrograms)$/u.test(name) && !isAwaited),
+      ...imports.filter(({ specifier, names }) => specifier === 'fast-check' && names.includes('assert')),
+    ],
+  },
+  {
     what: 'a live run with a setting of the network that live worlds ignore',
     instead: 'inject a frame or link fault',
     find: ({ calls }) =>

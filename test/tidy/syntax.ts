@@ -40,6 +40,8 @@ export interface CallFact extends NamedFact {
   readonly args: readonly string[];
   /** Whether a loop that ends on a condition surrounds it: `while`, `do` or `for (;;)`. */
   readonly isInLoop: boolean;
+  /** Whether `await` stands before it, or it is the argument of `expect(…).rejects` or `.resolves`. */
+  readonly isAwaited: boolean;
 }
 
 export interface ParsedSource extends SourceFile {
@@ -132,7 +134,7 @@ function visit(node: SyntaxNode, parent: SyntaxNode | undefined, facts: Facts, p
   collectConstruct(node, facts, lineOf);
   collectName(node, facts, lineOf);
   collectFunction(node, parent, facts, lineOf);
-  collectCall(node, facts, place);
+  collectCall(node, parent, facts, place);
   const inside = loopTypes.has(node.type) ? { ...place, isInLoop: true } : place;
   const onlyNames = namesOnly(node);
   for (const field in node) {
@@ -226,11 +228,15 @@ function collectName(node: SyntaxNode, facts: Facts, lineOf: LineOf): void {
   }
 }
 
-function collectCall(node: SyntaxNode, facts: Facts, { text, lineOf, isInLoop }: Place): void {
-  if (node.type !== 'CallExpression') return;
+function collectCall(node: SyntaxNode, parent: SyntaxNode | undefined, facts: Facts, place: Place): void {
+  if (node.type !== 'CallExpression' || parent === undefined) return;
+  const { text, lineOf, isInLoop } = place;
   const textOf = ({ start, end }: SyntaxNode): string => text.slice(start, end);
   const args = (node['arguments'] as readonly SyntaxNode[]).map(textOf);
-  facts.calls.push({ name: textOf(node['callee'] as SyntaxNode), line: lineOf(node.start), args, isInLoop });
+  const isExpected =
+    nameOf(parent['callee']) === 'expect' && /^\s*\.(?:rejects|resolves)\b/u.test(text.slice(parent.end));
+  const isAwaited = parent.type === 'AwaitExpression' || isExpected;
+  facts.calls.push({ name: textOf(node['callee'] as SyntaxNode), line: lineOf(node.start), args, isInLoop, isAwaited });
 }
 
 const functionTypes = new Set(['FunctionDeclaration', 'FunctionExpression', 'ArrowFunctionExpression']);

@@ -23,10 +23,10 @@ test('the property test of the manual fails for its flawed rule, and passes for 
   writeFileSync(join(folder, 'mine.ts'), blockAfter('## Your own rule'));
   writeFileSync(
     join(folder, 'check.ts'),
-    `${imports}'./mine.ts';\nexport default ({ fc, builtInAttacks, makeRule, playRound, attackedRoundsOf }) => {${body}};`,
+    `${imports}'./mine.ts';\nexport default async ({ fc, builtInAttacks, makeRule, playRound, attackedRoundsOf }) => {${body}};`,
   );
   const { default: check } = await import(join(folder, 'check.ts'));
-  expect(() => check({ fc, builtInAttacks, makeRule, playRound, attackedRoundsOf })).not.toThrow();
+  await expect(check({ fc, builtInAttacks, makeRule, playRound, attackedRoundsOf })).resolves.toBeUndefined();
 });
 
 test.each(['median', 'multi-krum'])('%s is robust', (aggregate) => {

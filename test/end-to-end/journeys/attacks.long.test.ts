@@ -31,7 +31,7 @@ import { attackedRoundsOf } from 'orrery/testing';
 import { aggregate } from './rule.ts';
 
 const rounds = attackedRoundsOf({ workers: 10, byzantine: 2, attacks: builtInAttacks });
-fc.assert(fc.property(rounds, (round) => playRound(aggregate, round).kappa <= 10), { seed: 1 });`;
+await fc.assert(fc.property(rounds, (round) => playRound(aggregate, round).kappa <= 10), { seed: 1 });`;
 
 /** The mean of the updates that are nearest to the mean of all. Attackers that all send the same cannot mislead it. */
 const trustingRule = `import type { OwnRule } from 'orrery/ml';

@@ -22,5 +22,6 @@ const { value } = fc.letrec<{ value: Value }>((tie) => ({
 }));
 
 test('is the length of the canonical bytes', () => {
-  for (const given of [...edges, ...fc.sample(value, 100)]) expect(encodedSize(given)).toBe(encode(given).length);
+  const drawn = fc.sample(value, 100);
+  for (const given of [...edges, ...drawn]) expect(encodedSize(given)).toBe(encode(given).length);
 });
