@@ -125,7 +125,7 @@ export function storeReply(step: LinkStep, event: EventOf<'FlowerReply'>): void 
   const { messages } = step.state;
   const { id } = sender.pulled;
   const stored = messages.find(({ instruction }) => instruction.id === id);
-  if (stored !== undefined && acceptsReply(stored.instruction, reply, step.mono)) {
+  if (stored !== undefined && acceptsReply(stored, reply, step.mono)) {
     step.set({ messages: [...messages.filter((other) => other !== stored), { ...stored, reply }] });
   } else {
     step.reject('lateReply', sender.node);

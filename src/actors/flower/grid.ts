@@ -218,7 +218,7 @@ function storePushed(step: LinkStep, { pushed, contents, provides }: ServerResul
   const round = step.state.round.number;
   const createdUs = history.at(-1)!.nowUs;
   const turns = nameTurns(step, pushed);
-  const stored = pushed.map(({ id, node: nodeId, type, group, ...message }, index): StoredMessage => {
+  const stored = pushed.map(({ id, node: nodeId, type, group, reports, ...message }, index): StoredMessage => {
     const { ref: content, summary } = contents[message.content]!;
     const ttlUs = Math.min(message.ttlUs, options.ttl ?? Infinity);
     const instruction = {
@@ -234,7 +234,7 @@ function storePushed(step: LinkStep, { pushed, contents, provides }: ServerResul
       ...(turns && { turn: turns[index]! }),
       ...(provides !== undefined && { snapshot: provides }),
     };
-    return { instruction, isDelivered: false, reply: null, told: 'pending' };
+    return { instruction, isDelivered: false, reply: null, told: 'pending', ...(reports && { reports }) };
   });
   step.set({ messages: [...messages, ...stored] });
 

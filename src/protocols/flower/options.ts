@@ -68,7 +68,7 @@ const FlowerSection = Schema.Struct({
   ),
   knownFailures: optional(
     Schema.Boolean,
-    "Whether a hunt accepts the two known failures of Flower's defaults. The hunt sets it; `false` makes them finds again.",
+    "Whether a hunt accepts the known failures of Flower's defaults. The hunt sets it; `false` makes them finds again.",
   ),
   timeout: described(withDefault(DurationUs, '10m'), 'The real time that one call into the app may take.'),
   rules: described(

@@ -5,6 +5,7 @@ import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/user-code/programs.ts';
 import { encodeHistory, packOldest, type Resumption } from './history.ts';
+import type { LossReports } from './link-state.ts';
 import type { Instruction, Reply } from './messages.ts';
 import type { FlowerData } from './observations.ts';
 import type { FlowerOptions } from './options.ts';
@@ -58,6 +59,7 @@ export type Pushed = Pick<Instruction, 'id' | 'type' | 'group' | 'ttlUs'> & {
   readonly node: number;
   readonly round?: number;
   readonly content: number;
+  readonly reports?: LossReports;
 };
 
 /** What the ServerApp did until it waited or ended. `content` is an index into `contents`. */

@@ -1,10 +1,13 @@
 /** What the app in projects/probe must see, on a real SuperLink and on the simulated one. */
+import { expect } from 'vitest';
 import type { Federation, RealFlower } from './real-flower.ts';
 
 export interface Clause extends Federation {
   /** The probe's case. */
   readonly name: string;
   readonly seen: Readonly<Record<string, unknown>>;
+  /** What differs in Flower 1.47, whose SuperLink reports no lost message. */
+  readonly seenIfSilent?: Readonly<Record<string, unknown>>;
   /** How many more nodes join during the run. */
   readonly lateNodes?: number;
   /** The faults of the simulated run. */
@@ -18,6 +21,7 @@ const messageUnavailable = 'error 3 of the link';
 const replyUnavailable = 'error 4 of the link';
 const nodeUnavailable = 'error 5 of the link';
 const clientRaised = 'error 2 of the node';
+const noReply = 'no reply';
 
 /** "reply N" is the reply to the Nth message that a node's state has counted. */
 export const contract: readonly Clause[] = [
@@ -33,9 +37,15 @@ export const contract: readonly Clause[] = [
       'the fourth message': { ...firstFacts, count: 4, inFile: 4, partition: 0 },
       'queued messages': ['reply 2', 'reply 3'],
       'an unknown id': [messageUnavailable],
-      'the id of a message to an unknown node': [''],
+      'the id of a message to an unknown node': [false],
       'no messages': [],
       'a message to an unknown node': messageUnavailable,
+    },
+    seenIfSilent: {
+      'a second pull': [],
+      'an unknown id': [],
+      'the id of a message to an unknown node': [true],
+      'a message to an unknown node': noReply,
     },
   },
   {
@@ -59,6 +69,11 @@ export const contract: readonly Clause[] = [
       'a late reply': ['reply 1'],
       'an expired reply': [replyUnavailable],
       'a message that expires at its node': messageUnavailable,
+    },
+    seenIfSilent: {
+      'a message that expires in the queue': noReply,
+      'an expired reply': [],
+      'a message that expires at its node': 'reply 5',
     },
   },
   {
@@ -90,6 +105,11 @@ export const contract: readonly Clause[] = [
       'a message that waited for a paused node': ['reply 2'],
       'a late node': { ...firstFacts, partition: 2 },
     },
+    seenIfSilent: {
+      'the messages of a killed node': [],
+      'its reply that was not pulled in time': ['reply 2'],
+      'a message to an offline node': noReply,
+    },
   },
   {
     name: 'exits',
@@ -110,7 +130,13 @@ export const contract: readonly Clause[] = [
       'the message after a crash': 'reply 1',
       'the messages of a node that has left': [nodeUnavailable, nodeUnavailable],
       'a new message to it': messageUnavailable,
-      'the id of such a message': [''],
+      'the id of such a message': [false],
+    },
+    seenIfSilent: {
+      'a crashed ClientApp': [],
+      'the messages of a node that has left': [],
+      'a new message to it': noReply,
+      'the id of such a message': [true],
     },
   },
   {
@@ -134,3 +160,9 @@ export const contract: readonly Clause[] = [
     },
   },
 ];
+
+/** Compares the probe's result with the clause, for the release of Flower that the probe ran with. */
+export function expectKept({ seen, seenIfSilent }: Clause, result: unknown): void {
+  const { isSilent } = result as { readonly isSilent: boolean };
+  expect(result).toEqual({ isSilent, seen: { ...seen, ...(isSilent && seenIfSilent) } });
+}

@@ -1,7 +1,7 @@
 /** When a waiting ServerApp is surely stalled, and when its stall is the known race. */
 import { expect, test } from 'vitest';
 import { describeWait, findStallLimit } from '../../../src/actors/flower/waits.ts';
-import { countedTwiceWords } from '../../../src/protocols/flower/known-failures.ts';
+import { countedTwiceWords, lostReplyWords } from '../../../src/protocols/flower/known-failures.ts';
 
 const hourUs = 3_600_000_000;
 const sampling = 'flwr/serverapp/strategy/strategy_utils.py:180';
@@ -11,7 +11,7 @@ const pending = { messages: [{ instruction: { createdUs: 0, ttlUs: 12 * hourUs }
 
 function waiting(place: string, untilUs: number | undefined, others = {}) {
   const wait = { place, ids: [], ...(untilUs !== undefined && { untilUs }) };
-  return { wait, messages: [], options: {}, nodes: [], round: { number: 1 }, ...others };
+  return { wait, messages: [], history: [], options: {}, nodes: [], round: { number: 1 }, ...others };
 }
 
 test.for([
@@ -37,4 +37,25 @@ test('a stall after a restart is the known race only if the app was shown the no
   expect(isRace({ wasShownTwice: true, nodes: nodes.slice(0, 1) })).toBe(false);
   expect(isRace(beforeRounds)).toBe(false);
   expect(isRace({ ...beforeRounds, options: { baseline: { nodes: 1 } } })).toBe(true);
+});
+
+test('a stall of Flower 1.47 is the known one only if its own server awaits a reply that is lost', () => {
+  const instruction = { id: 'm1', nodeId: 7, createdUs: 0, ttlUs: hourUs };
+  const message = { instruction, isDelivered: true, reply: null, reports: 'nothing' };
+  const working = { nodeId: 7, node: 'supernode-00', status: 'online', pulled: instruction };
+  const describe = (changedMessage, changedNode, place = 'flwr/server/server.py:349') =>
+    describeWait({
+      wait: { place, ids: ['m1'] },
+      messages: [{ ...message, ...changedMessage }],
+      nodes: [{ ...working, ...changedNode }],
+      history: [{ nowUs: 1 }],
+    });
+
+  expect(describe({}, { status: 'offline' })).toContain(lostReplyWords);
+  expect(describe({ reply: { error: { code: 8 }, ttlUs: null } }, { pulled: null })).toContain(lostReplyWords);
+  expect(describe({}, {})).not.toContain('lost');
+  expect(describe({ isDelivered: false }, { pulled: null })).not.toContain('lost');
+  expect(describe({ reply: { error: null, ttlUs: null } }, { status: 'offline' })).not.toContain('lost');
+  expect(describe({ reports: undefined }, { status: 'offline' })).not.toContain('lost');
+  expect(describe({}, { status: 'offline' }, 'app.py:3')).toMatch(/^the ServerApp.*Give send_and_receive a timeout$/u);
 });

@@ -19,6 +19,7 @@ class Grid:
 
     def __init__(self, client, run_config):
         self.client, self.contexts, self.last = client, {}, None
+        self.replies = []
         for place in range(3):
             config = {"partition-id": place, "num-partitions": 3, "data-path": f"sites/{place}"}
             self.contexts[100 + place] = Context(7, 100 + place, config, RecordDict(), run_config)
@@ -33,6 +34,16 @@ class Grid:
                 self.last = [array.numpy().astype(float).ravel().tolist() for array in record.values()]
             replies.append(self.client(copy.deepcopy(message), self.contexts[message.metadata.dst_node_id]))
         return replies
+
+    def push_messages(self, messages):
+        """The strategies of Flower 1.47 push and pull."""
+        for index, message in enumerate(messages):
+            vars(message.metadata)["_message_id"] = f"m{index}"
+        self.replies = self.send_and_receive(messages)
+        return [message.metadata.message_id for message in messages]
+
+    def pull_messages(self, _ids):
+        return self.replies
 
 
 def by_flower(module, run_config):

@@ -2,11 +2,11 @@
 import math
 from typing import TYPE_CHECKING
 
-from flwr.app import Context, Message, RecordDict
+from flwr.app import DEFAULT_TTL, Context, Message, RecordDict
 from flwr.common.constant import ErrorCode
 
 from ..aborts import Abort, find_trouble_in_text
-from .grid import make_metadata
+from .grid import LINK_REPORTS, make_metadata
 from .problems import describe, portable
 from .process import VirtualProcess
 from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_bad_setup
@@ -78,7 +78,9 @@ def handle_message(
 
 def _describe_reply(reply: Message, message: Message) -> "tuple[dict, Blob]":
     left_s = message.metadata.created_at + message.metadata.ttl - reply.metadata.created_at
-    head = {"ttlUs": round(reply.metadata.ttl * 1e6)} if reply.metadata.ttl < left_s - TTL_TOLERANCE_S else {}
+    # Unless the app chooses a TTL, a reply of Flower 1.42 lasts as long as its message, and one of 1.47 has the default.
+    is_chosen = reply.metadata.ttl != DEFAULT_TTL if LINK_REPORTS == "nothing" else reply.metadata.ttl < left_s - TTL_TOLERANCE_S
+    head = {"ttlUs": round(reply.metadata.ttl * 1e6)} if is_chosen else {}
     if reply.has_error():
         if code := find_trouble_in_text(reply.error.reason or ""):
             raise Abort(code, f"the ClientApp replied with the error {portable(reply.error.reason)}")

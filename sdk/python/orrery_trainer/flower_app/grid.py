@@ -1,12 +1,14 @@
 """The Grid of a simulated ServerApp. The `superlink` role decides which nodes and replies it sees, and when."""
 import copy
 import math
-from typing import Iterable
+from typing import Callable, Iterable
 
 from flwr.app import ConfigRecord, Error, Message, Metadata, RecordDict
 from flwr.common.constant import ErrorCode
 from flwr.serverapp import Grid
+from flwr.serverapp.strategy import strategy, strategy_utils
 
+from .patches import replace
 from .patience import Patience
 from .problems import Problem
 from .project import LINK_NODE_ID, RUN_ID
@@ -23,11 +25,13 @@ except ImportError:  # Earlier releases.
 FREE_POLLS = 1000
 POLL_S = 0.1
 PULL_EVERY_S = 3  # As in `send_and_receive` of Flower's HttpGrid.
+STRATEGY_PULL_EVERY_S = 1  # As in `send_and_receive` of Flower 1.47's strategies.
 HEARTBEAT_S = 30
 PUSHED_MAX = 5000
 TTL_US_MAX = 10**15
 
-# Two codes of Flower 1.42's SuperLink, which is the one that is simulated. The `ErrorCode` of Flower 1.47 lacks them.
+# The SuperLink of Flower 1.42 answers a lost message with an error. That of 1.47 stays silent, and lacks these codes.
+LINK_REPORTS = "everything" if hasattr(ErrorCode, "MESSAGE_UNAVAILABLE") else "nothing"
 MESSAGE_UNAVAILABLE = 3
 REPLY_MESSAGE_UNAVAILABLE = 4
 
@@ -37,6 +41,7 @@ _REASONS = {
     REPLY_MESSAGE_UNAVAILABLE: "Error: Reply Message Unavailable",
     ErrorCode.NODE_UNAVAILABLE: "Error: Node Unavailable",
 }
+_OFFLINE_REASON = "The destination node is unavailable."
 _UNAVAILABLE = {"error": {"code": MESSAGE_UNAVAILABLE}, "fromLink": True}
 
 
@@ -60,6 +65,7 @@ class VirtualGrid(Grid):
     """Collects what the app pushes, and keeps replies until it pulls them."""
 
     def __init__(self):
+        self.reports = LINK_REPORTS  # See `LossReports` in link-state.ts.
         self.nodes: list[int] = []
         self.unregistered: list[int] = []
         self.later: "dict | None" = None  # The `nodes` that the app sees after `afterCalls` further calls.
@@ -118,6 +124,9 @@ class VirtualGrid(Grid):
         return [NodeInfo(node_id=node, **facts) for node in self.get_node_ids()]
 
     def push_messages(self, messages: Iterable[Message]) -> "list[str]":
+        return self._push(messages, self.reports)
+
+    def _push(self, messages: Iterable[Message], reports: str) -> "list[str]":
         thread, messages = self._thread(), list(messages)
         for message in messages:
             if not message.metadata.ttl > 0:
@@ -125,9 +134,9 @@ class VirtualGrid(Grid):
         if len(self.pushed) + len(messages) > PUSHED_MAX:
             raise Problem("limit", f"the ServerApp pushed more than {PUSHED_MAX} messages at once. Let it wait for replies")
 
-        ids, blobs = [], {}
+        ids, blobs, is_reported = [], {}, reports == "everything"
         for message in messages:
-            if message.metadata.dst_node_id not in self._known_nodes:
+            if is_reported and message.metadata.dst_node_id not in self._known_nodes:
                 ids.append("")  # A SuperLink refuses the message.
                 continue
             thread.polls, thread.scheduler.now_us = 0, max(thread.scheduler.now_us, self.now_us)
@@ -137,13 +146,14 @@ class VirtualGrid(Grid):
             fields = {
                 "id": name, "node": metadata.dst_node_id, "type": metadata.message_type, "group": metadata.group_id,
                 "ttlUs": math.ceil(min(metadata.ttl * 1e6, TTL_US_MAX)), **_round_of(message),
+                **({} if is_reported else {"reports": reports}),
             }
             if id(message.content) not in blobs:
                 blobs[id(message.content)] = encode(message.content)
             self.pushed.append((fields, blobs[id(message.content)]))
             if self.traffic:
                 self.traffic.note_push(fields, message.content)
-            if metadata.dst_node_id in self.unregistered:
+            if is_reported and metadata.dst_node_id in self.unregistered:
                 ids.append("")  # The role gets the message only to show its refusal in the trace.
                 continue
             self._sent[name] = {**fields, "expiresUs": self.now_us + fields["ttlUs"]}
@@ -151,24 +161,38 @@ class VirtualGrid(Grid):
             ids.append(name)
         return ids
 
-    def pull_messages(self, message_ids: Iterable[str]) -> "list[Message]":
-        ids, now_us = list(message_ids), self._poll().scheduler.now_us
+    def pull_messages(
+        self, reply_to_message_ids: "Iterable[str] | None" = None, *, message_ids: "Iterable[str] | None" = None
+    ) -> "list[Message]":
+        """Without ids, it gives every reply. `message_ids` is the name of the first argument in Flower 1.42."""
+        now_us = self._poll().scheduler.now_us
+        ids = list(next(given for given in (reply_to_message_ids, message_ids, self._sent) if given is not None))
         for name in ids:
             reply = self.replies.get(name, {})
             if self._expiry_us(name) < now_us:
                 self.replies.pop(name, None)
             elif "ttlUs" in reply and reply["createdUs"] + reply["ttlUs"] < now_us:
-                self.replies[name] = {"error": {"code": REPLY_MESSAGE_UNAVAILABLE}, "fromLink": True}
+                del self.replies[name]
+                if self.reports == "everything":
+                    self.replies[name] = {"error": {"code": REPLY_MESSAGE_UNAVAILABLE}, "fromLink": True}
         return self._take(ids, now_us)
 
     def send_and_receive(self, messages: Iterable[Message], *, timeout: "float | None" = None) -> "list[Message]":
         """Returns as soon as all replies are there, where a real Grid would notice them at its next poll."""
-        ids, thread = self.push_messages(messages), self._thread()
+        return self._await_replies(self.push_messages(messages), timeout, PULL_EVERY_S)
+
+    def ask_for_strategy(self, messages: Iterable[Message], timeout: float) -> "list[Message]":
+        """Stands for the loop in which the strategies of Flower 1.47 poll for replies, and notice offline nodes."""
+        ids = self._push(messages, "offline") if self.reports == "nothing" else self.push_messages(messages)
+        return self._await_replies(ids, timeout, STRATEGY_PULL_EVERY_S)
+
+    def _await_replies(self, ids: "list[str]", timeout: "float | None", pull_every_s: int) -> "list[Message]":
+        thread = self._thread()
         scheduler = thread.scheduler
-        pulls = math.inf if timeout in (None, math.inf) else math.ceil(timeout / PULL_EVERY_S)
+        pulls = math.inf if timeout in (None, math.inf) else math.ceil(timeout / pull_every_s)
         if pulls <= 0:
             return []
-        end_us = scheduler.now_us + (pulls - 1) * PULL_EVERY_S * 1e6  # The time of the last pull.
+        end_us = scheduler.now_us + (pulls - 1) * pull_every_s * 1e6  # The time of the last pull.
         if not any(ids):
             self._poll()
 
@@ -183,9 +207,9 @@ class VirtualGrid(Grid):
 
         replies = self._take(ids, scheduler.now_us)
         if ids:
-            self.patience.note_timeout((pulls - 1) * PULL_EVERY_S * 1e6, len(set(ids)) - len(replies))
+            self.patience.note_timeout((pulls - 1) * pull_every_s * 1e6, len(set(ids)) - len(replies))
         if len(replies) < len(set(ids)):
-            thread.wait(seconds=PULL_EVERY_S)
+            thread.wait(seconds=pull_every_s)
         return self.traffic.arrange(replies) if self.traffic else replies
 
     def _thread(self) -> VirtualThread:
@@ -203,7 +227,10 @@ class VirtualGrid(Grid):
         thread.polls = polls
         return thread
 
-    def _expiry_us(self, name: str) -> int:
+    def _expiry_us(self, name: str) -> float:
+        """When the link will report that a message has expired."""
+        if self.reports == "nothing":
+            return math.inf
         return self._sent[name]["expiresUs"] if name in self._sent else -1
 
     def _take(self, ids: "list[str]", now_us: int) -> "list[Message]":
@@ -223,6 +250,8 @@ class VirtualGrid(Grid):
 
         error, created_us = reply.get("error"), reply.get("createdUs", now_us)
         is_from_link = reply.get("fromLink", False)
+        if is_from_link and self.reports == "nothing":  # The strategy itself writes this reply, in the node's name.
+            is_from_link, error = False, {**error, "reason": _OFFLINE_REASON}
         if is_from_link and error["code"] == MESSAGE_UNAVAILABLE:
             sent = {"type": "system", "group": "", "expiresUs": 0}
 
@@ -236,3 +265,14 @@ class VirtualGrid(Grid):
             return Message(content=content, metadata=metadata)
         reason = _REASONS.get(error["code"]) if is_from_link else None
         return Message(error=Error(error["code"], reason or error.get("reason")), metadata=metadata)
+
+
+def _ask_for_strategy(original: Callable, grid: Grid, messages: Iterable[Message], timeout: float) -> "list[Message]":
+    return grid.ask_for_strategy(messages, timeout) if isinstance(grid, VirtualGrid) else original(grid, messages, timeout)
+
+
+def watch_strategy_waits() -> None:
+    """Lets the simulator see which replies a strategy of Flower 1.47 awaits, and lets a replay reorder them."""
+    for module in (strategy, strategy_utils):
+        if hasattr(module, "send_and_receive"):
+            replace(module, "send_and_receive", _ask_for_strategy)

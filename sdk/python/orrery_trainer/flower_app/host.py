@@ -18,6 +18,7 @@ from flwr.server.client_proxy import ClientProxy
 
 from ..aborts import Abort
 from .audit import watch_fit_results
+from .grid import watch_strategy_waits
 from .client import handle_message
 from .hub import load_hub_data_once
 from .libraries import number_keras_objects, number_torch_storages
@@ -84,6 +85,7 @@ class Host:
         number_torch_storages()
         watch_results()
         watch_fit_results()
+        watch_strategy_waits()
         watch_halts()
         seed_hashes(ClientProxy)
 

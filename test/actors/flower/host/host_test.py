@@ -162,7 +162,9 @@ class Apps(InProject):
     def test_time_is_virtual(self):
         self.assertEqual(self.result("sleep"), [3600, "2026-01-01 01:00"])
         self.assertEqual(self.result("ask", "sleep")[0], [3600, "2026-01-01 01:00"])
-        self.assertEqual(self.result("give_up", "sleep"), [[], [3, 3], [3]])
+        # The link of Flower 1.47 takes replies after their messages have expired, and reports no unknown id.
+        late = [[[3600, "2026-01-01 01:00"]] * 2, []] if self.result("has_silent_link") else [[3, 3], [3]]
+        self.assertEqual(self.result("give_up", "sleep"), [[], *late])
 
     def test_a_reply_that_depends_on_the_time_is_not_reused(self):
         for way in ("clock", "field", "text"):

@@ -106,6 +106,7 @@ class SimulationGrid(VirtualGrid):
 
     def __init__(self, workspace: Workspace, members: list[int], has_numbered_cids: bool):
         super().__init__()
+        self.reports = "everything"  # A simulation has no SuperLink that could stay silent.
         self._workspace, self._members, self._has_numbered_cids = workspace, members, has_numbered_cids
         self._app: "ClientApp | None" = None
         self._setting = {"serial": 0}

@@ -7,12 +7,16 @@ from flwr.app import Message, RecordDict
 from flwr.server import ClientManager, History
 from flwr.server.compat.grid_client_proxy import GridClientProxy
 from flwr.server.server import init_defaults, run_fl
-from flwr.server.superlink.fleet.grpc_bidi.grpc_bridge import GrpcBridgeClosed
 
 from ..grid import TTL_US_MAX, VirtualGrid
 from ..project import RUN_ID
 from ..scheduler import local
 from .wire import serialize, transmit
+
+try:
+    from flwr.compat.server.grpc_bidi.grpc_bridge import GrpcBridgeClosed
+except ImportError:  # Earlier releases.
+    from flwr.server.superlink.fleet.grpc_bidi.grpc_bridge import GrpcBridgeClosed
 
 
 def make_server(options: dict) -> tuple:
@@ -76,6 +80,7 @@ class _Connections:
 
 def start_server(grid: VirtualGrid, **options: object) -> History:
     """Stands for `flwr.server.start_server`."""
+    grid.reports = "everything"  # A stream closes when its client fails, in every release.
     server, config = make_server(options)
     connections = _Connections(grid, server.client_manager())
     connections.update()

@@ -128,6 +128,12 @@ def give_up(grid):
     return [ask(grid, timeout=5), ask(grid, ttl=5.0), [one.error.code for one in grid.pull_messages(["unknown"])]]
 
 
+def has_silent_link(grid):
+    from flwr.common.constant import ErrorCode
+
+    return not hasattr(ErrorCode, "MESSAGE_UNAVAILABLE")
+
+
 def poll(grid):
     polls = 0
     while not grid.get_node_ids():

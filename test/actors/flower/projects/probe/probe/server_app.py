@@ -10,6 +10,7 @@ from flwr.serverapp import Grid, ServerApp
 app = ServerApp()
 SUPERLINK_ID = 1
 UNKNOWN_ID = 123
+IS_SILENT = not hasattr(ErrorCode, "MESSAGE_UNAVAILABLE")
 
 
 def make(node, kind="query", ttl=None, **order):
@@ -45,6 +46,11 @@ class Probe:
         [reply] = self.grid.send_and_receive([make(node, **order)])
         return reply
 
+    def try_asking(self, node, seconds=10, **order):
+        """For a message that may get no reply. A SuperLink that is not silent always gives one."""
+        replies = list(self.grid.send_and_receive([make(node, **order)], timeout=seconds if IS_SILENT else None))
+        return outcome(replies[0]) if replies else "no reply"
+
     def facts(self, node):
         return dict(self.ask(node).content["facts"])
 
@@ -65,9 +71,9 @@ class Probe:
         yield "queued messages", self.pull(first) + self.pull(second)
 
         yield "an unknown id", self.pull(["0" * 64])
-        yield "the id of a message to an unknown node", self.push(UNKNOWN_ID)
+        yield "the id of a message to an unknown node", [bool(name) for name in self.push(UNKNOWN_ID)]
         yield "no messages", list(self.grid.send_and_receive([]))
-        yield "a message to an unknown node", outcome(self.ask(UNKNOWN_ID))
+        yield "a message to an unknown node", self.try_asking(UNKNOWN_ID)
 
     def errors(self):
         [node] = self.nodes()
@@ -84,7 +90,7 @@ class Probe:
         yield "a time-out", [outcome(reply) for reply in self.grid.send_and_receive([slow], timeout=1)]
         yield "a time-out lasts until the next poll", time.time() - began >= 2.9
 
-        yield "a message that expires in the queue", outcome(self.ask(node, ttl=1))
+        yield "a message that expires in the queue", self.try_asking(node, ttl=1)
         yield "the next message", outcome(self.ask(node))
         yield "a late reply", self.pull([slow.metadata.message_id])
 
@@ -92,7 +98,7 @@ class Probe:
         self.ask(node)
         time.sleep(20)
         yield "an expired reply", self.pull(brief)
-        yield "a message that expires at its node", outcome(self.ask(node, ttl=8, sleep=9))
+        yield "a message that expires at its node", self.try_asking(node, seconds=300, ttl=8, sleep=9)
 
     def membership(self):
         paused, killed = sorted(self.nodes(), key=lambda node: self.facts(node)["partition"])
@@ -106,7 +112,7 @@ class Probe:
         wait_for(lambda: self.nodes() == {restarted})
         yield "the messages of a killed node", self.pull(running + queued)
         yield "its reply that was not pulled in time", self.pull(answered)
-        yield "a message to an offline node", outcome(self.ask(paused))
+        yield "a message to an offline node", self.try_asking(paused, ttl=5 if IS_SILENT else None)
 
         waiting = self.push(paused)
         print("probe: two nodes are offline")
@@ -117,18 +123,18 @@ class Probe:
 
     def exits(self):
         [node] = self.nodes()
-        reply = self.ask(node, sleep=3600)
-        yield "a crashed ClientApp", [outcome(reply), reply.error.reason]
+        replies = self.grid.send_and_receive([make(node, sleep=3600)], timeout=90 if IS_SILENT else None)
+        yield "a crashed ClientApp", [text for reply in replies for text in (outcome(reply), reply.error.reason)]
         time.sleep(10)  # Outlasts the simulated fault.
         yield "the message after a crash", outcome(self.ask(node))
 
         ids = list(self.grid.push_messages([make(node, sleep=3600), make(node)]))
         wait_for(lambda: not self.nodes())
         # A node goes offline first, and unregisters a moment later.
-        wait_for(lambda: self.ask(node).error.code != ErrorCode.NODE_UNAVAILABLE)
+        wait_for(lambda: self.try_asking(node) != f"error {ErrorCode.NODE_UNAVAILABLE} of the link")
         yield "the messages of a node that has left", self.pull(ids)
-        yield "a new message to it", outcome(self.ask(node))
-        yield "the id of such a message", self.push(node)
+        yield "a new message to it", self.try_asking(node)
+        yield "the id of such a message", [bool(name) for name in self.push(node)]
 
     def keys(self):
         [node] = self.nodes()
@@ -146,4 +152,4 @@ class Probe:
 @app.main()
 def main(grid: Grid, context: Context) -> None:
     case = getattr(Probe(grid), context.run_config["case"])
-    Path("result.json").write_text(json.dumps(dict(case())))
+    Path("result.json").write_text(json.dumps({"isSilent": IS_SILENT, "seen": dict(case())}))
