@@ -47,9 +47,9 @@ describe('the counter, by example', () => {
 });
 
 describe('the client, by property', () => {
-  it('goes on at the one answer that it waits for, and at no other message', () => {
+  it('goes on at the one answer that it waits for, and at no other message', async () => {
     const others = fc.array(messagesOf(counterProtocol, { kinds: ['IncrementAnswered'] }), { maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(others, fc.nat(), (answers, seed) => {
         const sections = { counter: { increments: 2 } };
         const client = actorHarness(counterClient, { seed, nodes: { counter: 1 }, sections });

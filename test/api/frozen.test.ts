@@ -19,8 +19,8 @@ import { additions, breaks, planted } from './planted-changes.ts';
 
 const frozen = frozenIn(nodeApiFile);
 
-it('the code breaks nothing that is frozen, and the frozen files, the Python client and the page of events are current', () => {
-  const { files, refusals } = updatedFiles({});
+it('the code breaks nothing that is frozen, and the frozen files, the Python client and the page of events are current', async () => {
+  const { files, refusals } = await updatedFiles({});
   expect(refusals).toEqual([]);
   expect(Object.keys(files)).toHaveLength(5);
   expect(
@@ -42,12 +42,12 @@ describe('the comparison', () => {
     expect(breakingChanges(frozen, planted(change))).toEqual([]);
   });
 
-  it('keeps a break of either API out of the files, and takes an addition into the description and the Python client', () => {
+  it('keeps a break of either API out of the files, and takes an addition into the description and the Python client', async () => {
     const peer = frozenIn(peerApiFile);
     delete peer.paths['/v1/proxy/set'];
-    const refused = updatedFiles({ descriptions: { [nodeApiFile]: frozen, [peerApiFile]: peer } });
+    const refused = await updatedFiles({ descriptions: { [nodeApiFile]: frozen, [peerApiFile]: peer } });
     expect(refused).toEqual({ files: {}, refusals: ['POST /v1/proxy/set: it is gone'] });
-    const { files } = updatedFiles({ descriptions: { [nodeApiFile]: planted(additions['an optional input']!) } });
+    const { files } = await updatedFiles({ descriptions: { [nodeApiFile]: planted(additions['an optional input']!) } });
     expect(files[nodeApiFile]).toContain('"depth"');
     expect(Object.values(files).join('')).toContain(
       'def chain_block(self, *, height: int, depth: Optional[int] = None)',
@@ -120,19 +120,19 @@ describe('events', () => {
     }
   });
 
-  it('a changed schema is refused without a new version, and so is a removed event', () => {
-    expect(extendCatalogue(versions, changed, [], 'c0ffee').refusals).toEqual([
+  it('a changed schema is refused without a new version, and so is a removed event', async () => {
+    expect((await extendCatalogue(versions, changed, [], 'c0ffee')).refusals).toEqual([
       expect.stringContaining('--new-version job-ended'),
     ]);
     const fewer = kinds.filter((kind) => kind !== ended);
-    expect(extendCatalogue(versions, fewer, [], 'c0ffee').refusals).toEqual([
+    expect((await extendCatalogue(versions, fewer, [], 'c0ffee')).refusals).toEqual([
       'no protocol has a schema of the event job-ended',
     ]);
   });
 
-  it('a new version leaves the earlier ones as they are', () => {
+  it('a new version leaves the earlier ones as they are', async () => {
     const added = { name: 'job-ended', version: latestOf(versions, 'job-ended')!.version + 1, since: 'c0ffee' };
-    expect(extendCatalogue(versions, changed, ['job-ended'], 'c0ffee')).toEqual({
+    expect(await extendCatalogue(versions, changed, ['job-ended'], 'c0ffee')).toEqual({
       refusals: [],
       versions: [...versions, expect.objectContaining(added)],
     });

@@ -71,9 +71,9 @@ describe('two-phase commit', () => {
 describe('random graphs', () => {
   const firstStates = fc.array(fc.nat(2), { minLength: 1, maxLength: 2 });
 
-  it.each(orders)('%s visits what can be reached, and counts every edge', (order) => {
+  it.each(orders)('%s visits what can be reached, and counts every edge', async (order) => {
     const [held, slices] = [fc.integer({ min: 1, max: 5 }), fc.integer({ min: 1, max: 9 })];
-    fc.assert(
+    await fc.assert(
       fc.property(graphs(30), firstStates, held, slices, (graph, chosen, heldStatesMax, slice) => {
         const first = [...new Set(chosen.map((state) => state % graph.length))];
         const distances = distancesIn(graph, first);
@@ -94,8 +94,8 @@ describe('random graphs', () => {
     );
   });
 
-  it('the breadth-first order finds a violation by the fewest steps, the other one by some path', () => {
-    fc.assert(
+  it('the breadth-first order finds a violation by the fewest steps, the other one by some path', async () => {
+    await fc.assert(
       fc.property(graphs(30), fc.array(fc.nat(29), { maxLength: 25 }), (graph, marked) => {
         const model = graphModel(graph, 'always', new Set(marked));
         const bad = [...distancesIn(graph)].filter(([state]) => !marked.includes(state));
@@ -111,8 +111,8 @@ describe('random graphs', () => {
     );
   });
 
-  it.each(orders)('%s stops at a bound on the states, and only where it leaves some out', (order) => {
-    fc.assert(
+  it.each(orders)('%s stops at a bound on the states, and only where it leaves some out', async (order) => {
+    await fc.assert(
       fc.property(graphs(30), fc.integer({ min: 1, max: 30 }), (graph, statesMax) => {
         const all = distancesIn(graph).size;
         const { visited, end } = explore(order, graphModel(graph, 'sometimes', new Set()), { statesMax });
@@ -124,8 +124,8 @@ describe('random graphs', () => {
     );
   });
 
-  it('a bound on the depth visits all states that are as near, and says whether there may be more', () => {
-    fc.assert(
+  it('a bound on the depth visits all states that are as near, and says whether there may be more', async () => {
+    await fc.assert(
       fc.property(graphs(30), fc.integer({ min: 0, max: 6 }), (graph, depthMax) => {
         const distances = [...distancesIn(graph)];
         const { visited, end } = explore('BreadthFirst', graphModel(graph, 'sometimes', new Set()), { depthMax });

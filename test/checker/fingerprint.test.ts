@@ -21,8 +21,8 @@ function hashOf(words: readonly number[]): readonly [number, number] {
 const word = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
 
 describe('words', () => {
-  it('come back as they were written, and are ordered as lists', () => {
-    fc.assert(
+  it('come back as they were written, and are ordered as lists', async () => {
+    await fc.assert(
       fc.property(fc.array(word), fc.array(word), (one, other) => {
         const writer = written(one);
         const reader = new WordReader();
@@ -105,9 +105,9 @@ describe('the hash', () => {
 });
 
 describe('visited states', () => {
-  it('are found by both halves of their fingerprints, with what led to them', () => {
+  it('are found by both halves of their fingerprints, with what led to them', async () => {
     const halves = fc.tuple(fc.integer({ min: 0, max: 7 }), fc.integer({ min: -2, max: 2 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(halves, { maxLength: 60 }), (list) => {
         const visited = new VisitedStates();
         const numbers = new Map<string, number>();

@@ -171,10 +171,10 @@ describe('a write of what is there already', () => {
 });
 
 describe('every answer', () => {
-  it('is that of brute force over all orders', () => {
+  it('is that of brute force over all orders', async () => {
     let linearizable = 0;
     let refuted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anyRegisterHistory(6), (timed) => {
         const operations = historyOf(timed);
         const expected = bruteForce(operations, twoRegisters);

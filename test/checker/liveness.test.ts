@@ -44,8 +44,8 @@ function isAvoiding(
 const someStates = fc.array(fc.nat(11), { maxLength: 7 });
 
 describe('circles', () => {
-  it('finds a path that avoids what is promised exactly when there is one', () => {
-    fc.assert(
+  it('finds a path that avoids what is promised exactly when there is one', async () => {
+    await fc.assert(
       fc.property(graphs(12), someStates, fc.integer({ min: 1, max: 4 }), (graph, list, held) => {
         const marked = new Set(list);
         const model = graphModel(graph, 'eventually', marked);
@@ -59,8 +59,8 @@ describe('circles', () => {
     );
   });
 
-  it('tells apart ways to one state on which different promises were met', () => {
-    fc.assert(
+  it('tells apart ways to one state on which different promises were met', async () => {
+    await fc.assert(
       fc.property(graphs(12), someStates, someStates, (graph, some, others) => {
         const promises = new Map([
           ['some', new Set(some)],

@@ -8,14 +8,14 @@ describe('stubborn sets of ten thousand programs', () => {
   it.each([
     ['breadth-first', BreadthFirst],
     ['depth-first', DepthFirst],
-  ] as const)('keep every verdict, %s', (_, Order) => {
-    expect(holdReduction(Order, 5_000)).toBeGreaterThan(0);
+  ] as const)('keep every verdict, %s', async (_, Order) => {
+    expect(await holdReduction(Order, 5_000)).toBeGreaterThan(0);
   });
 
   it.each([
     ['breadth-first', BreadthFirst],
     ['depth-first', DepthFirst],
-  ] as const)('and with symmetry, %s', (_, Order) => {
-    expect(holdBoth(Order, 1_000)).toBeGreaterThan(0);
+  ] as const)('and with symmetry, %s', async (_, Order) => {
+    expect(await holdBoth(Order, 1_000)).toBeGreaterThan(0);
   });
 });

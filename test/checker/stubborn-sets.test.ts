@@ -12,15 +12,15 @@ describe('stubborn sets', () => {
   it.each([
     ['breadth-first', BreadthFirst],
     ['depth-first', DepthFirst],
-  ] as const)('keep every verdict and every state without successors, %s', (_, Order) => {
-    expect(holdReduction(Order, 250)).toBeGreaterThan(0);
+  ] as const)('keep every verdict and every state without successors, %s', async (_, Order) => {
+    expect(await holdReduction(Order, 250)).toBeGreaterThan(0);
   });
 
   it.each([
     ['breadth-first', BreadthFirst],
     ['depth-first', DepthFirst],
-  ] as const)('keep every verdict together with symmetry, %s', (_, Order) => {
-    expect(holdBoth(Order, 60)).toBeGreaterThan(0);
+  ] as const)('keep every verdict together with symmetry, %s', async (_, Order) => {
+    expect(await holdBoth(Order, 60)).toBeGreaterThan(0);
   });
 
   it('does not put off for ever what a property waits for', () => {
@@ -54,8 +54,8 @@ describe('stubborn sets', () => {
 describe('trying a reduction on samples', () => {
   const sample = { walks: 20, stepsMax: 20, seed: 1 };
 
-  it('finds nothing in footprints that follow from a text', () => {
-    fc.assert(
+  it('finds nothing in footprints that follow from a text', async () => {
+    await fc.assert(
       fc.property(programs, (program) => {
         expect(reductionMistake(programModel(program), sample)).toBeNull();
       }),

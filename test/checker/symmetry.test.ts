@@ -59,7 +59,7 @@ describe('canonical words', () => {
   it.each([
     ['all renamings', {}],
     ['those in the order of looks', { look }],
-  ])('are the same for a renamed state and no other, trying %s', (_, symmetry) => {
+  ])('are the same for a renamed state and no other, trying %s', async (_, symmetry) => {
     const model = pointerModel(symmetry);
     const renamings = new Renamings(5);
     const text = (state: Pointers): string => {
@@ -67,7 +67,7 @@ describe('canonical words', () => {
       fingerprints.take(state);
       return [...fingerprints.words.words.subarray(0, fingerprints.words.length)].join(' ');
     };
-    fc.assert(
+    await fc.assert(
       fc.property(pointers, pointers, fc.nat(allRenamings.length - 1), (state, other, chosen) => {
         const orbit = allRenamings.map((numbers) => model.symmetry!.renamed(state, renamings.of(numbers)));
         expect(text(orbit[chosen]!)).toBe(text(state));

@@ -112,12 +112,12 @@ describe('the line to paste', () => {
     );
   });
 
-  it('is read back by a shell as it was meant', () => {
+  it('is read back by a shell as it was meant', async () => {
     skipWithout('shell');
     const word = fc
       .string({ unit: 'binary-ascii', maxLength: 30 })
       .filter((text) => !text.includes('\0') && text !== '');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { minLength: 1, maxLength: 20 }), (words) => {
         const read = execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${words.map(posixShellWord).join(' ')}`], {
           encoding: 'utf8',

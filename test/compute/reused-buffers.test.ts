@@ -32,7 +32,7 @@ const fillerOf = (blobs: BlobStore): TaskRunner => ({
 
 const step = fc.tuple(fc.constantFrom('begin', 'answer', 'collect', 'borrow', 'release', 'read'), fc.nat(5));
 
-test('no blob changes while a store, a cache, a job or a reader has it, and memory is reused', () => {
+test('no blob changes while a store, a cache, a job or a reader has it, and memory is reused', async () => {
   onTestFinished(dropSpares);
   const reusedBefore = countReusedBytes();
   const property = fc.property(fc.array(step, { minLength: 150, maxLength: 200 }), fc.nat(2), (steps, cached) => {
@@ -59,6 +59,6 @@ test('no blob changes while a store, a cache, a job or a reader has it, and memo
     }
     for (const [ref, bytes] of [...borrowed, ...read]) expect(nameOf(bytes)).toEqual(ref);
   });
-  fc.assert(property);
+  await fc.assert(property);
   expect(countReusedBytes() - reusedBefore).toBeGreaterThan(100 * length);
 });

@@ -88,7 +88,7 @@ describe.each([
     expect(() => publicKey(new Uint8Array(31))).toThrow(/32 bytes/u);
   });
 
-  test('the identity, wrong lengths and changed bits are refused without an error', () => {
+  test('the identity, wrong lengths and changed bits are refused without an error', async () => {
     const refuses = (key: Uint8Array, signature: Uint8Array): void => {
       expect(verifyAggregate([key, ...keys.slice(1)], message, all)).toBe(false);
       expect(verifyAggregate(keys, message, signature)).toBe(false);
@@ -102,7 +102,7 @@ describe.each([
     refuses(all, keys[0]!);
     refuses(new Uint8Array(0), new Uint8Array(1_000));
     // The first byte holds the sign, and a point's negative is a point.
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 47 }),
         fc.integer({ min: 1, max: 95 }),

@@ -21,8 +21,8 @@ describe('SHA-256', () => {
     expect(toHex(sha256Node(text(message)))).toBe(digest);
   });
 
-  it('is the same in WebAssembly and in node:crypto', () => {
-    fc.assert(
+  it('is the same in WebAssembly and in node:crypto', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         expect(sha256Pure(bytes)).toEqual(sha256Node(bytes));
       }),

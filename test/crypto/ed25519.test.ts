@@ -72,8 +72,8 @@ describe.each(schemes)('Ed25519 in %s', (_, scheme) => {
 describe('both implementations', () => {
   const secrets = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
-  it('give the same key and signature, and refuse it once any bit of it or of the text is another', () => {
-    fc.assert(
+  it('give the same key and signature, and refuse it once any bit of it or of the text is another', async () => {
+    await fc.assert(
       fc.property(
         secrets,
         fc.uint8Array({ minLength: 1, maxLength: 200 }),

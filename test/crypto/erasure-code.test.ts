@@ -34,7 +34,7 @@ describe('the erasure code', () => {
     }
   });
 
-  it('decodes any data from a random subset of up to 256 shares, in any order', () => {
+  it('decodes any data from a random subset of up to 256 shares, in any order', async () => {
     const subsets = fc.integer({ min: 1, max: 256 }).chain((count) =>
       fc.tuple(
         fc.constant(count),
@@ -44,7 +44,7 @@ describe('the erasure code', () => {
         ),
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 700, size: 'max' }), subsets, (data, [count, indices]) => {
         expect(decodeShares(chosen(encodeShares(data, count, indices.length), indices), data.length)).toEqual(data);
       }),

@@ -27,8 +27,8 @@ test.each([
   expect(toHex(merkleTree(sha256, reference.slice(0, count)).root)).toBe(root);
 });
 
-test('a proof holds for its leaf in its place only', () => {
-  fc.assert(
+test('a proof holds for its leaf in its place only', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 2, max: 40 }), fc.nat(), (count, pick) => {
       const leaves = Array.from({ length: count }, (_, index) => Uint8Array.of(index));
       const tree = merkleTree(sha256, leaves);

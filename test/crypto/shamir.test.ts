@@ -12,8 +12,8 @@ const sharings = fc.integer({ min: 1, max: 255 }).chain((count) =>
   }),
 );
 
-it('any t shares give the secret', () => {
-  fc.assert(
+it('any t shares give the secret', async () => {
+  await fc.assert(
     fc.property(sharings, ({ count, chosen, secret, key }) => {
       const shares = splitSecret(secret, count, chosen.length, (bytes) => standInPrimitives.keystream(key, bytes));
       expect(joinShares(new Map(chosen.map((index) => [index, shares[index]!])))).toEqual(secret);

@@ -51,8 +51,8 @@ function composeFile(counts: Readonly<Record<string, number>>): ComposeFile {
 }
 
 describe('a live network as a Compose file', () => {
-  it('gives every node a name, a volume, a key and a port that nobody else has', () => {
-    fc.assert(
+  it('gives every node a name, a volume, a key and a port that nobody else has', async () => {
+    await fc.assert(
       fc.property(someCounts, (counts) => {
         const { services, volumes, secrets } = composeFile(counts);
         const ids = Object.keys(services);

@@ -85,8 +85,8 @@ const addressesOf = (files: DeploymentFiles): string[] =>
   );
 
 describe('a live network as objects of Kubernetes', () => {
-  it('has a pod with its own name, address, volume and key for every node', () => {
-    fc.assert(
+  it('has a pod with its own name, address, volume and key for every node', async () => {
+    await fc.assert(
       fc.property(someCounts, (counts) => {
         const files = filesFor(counts);
         const objects = objectsOf(files);

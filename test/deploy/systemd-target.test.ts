@@ -27,8 +27,8 @@ const filesFor = (counts: Readonly<Record<string, number>>, hosts: readonly stri
 };
 
 describe('a live network as services of some machines', () => {
-  it('gives every node and its control server a port of their own', () => {
-    fc.assert(
+  it('gives every node and its control server a port of their own', async () => {
+    await fc.assert(
       fc.property(someCounts, someHosts, (counts, hosts) => {
         const places = [...nodePlaces({ nodes: networkPlan(counts).nodes, hosts }).values()];
         expectDistinct(places.flatMap(({ host, port }) => [`${host}:${port}`, `${host}:${port + 1}`]));

@@ -60,9 +60,9 @@ describe('a rule', () => {
     expect(new Set(kindsOf({ duplicate: 1 }, 'datagram'))).toEqual(new Set(['duplicate']));
   });
 
-  test('that is weaker hits a subset of what a stronger one hits', () => {
+  test('that is weaker hits a subset of what a stronger one hits', async () => {
     const share = fc.double({ min: 0, max: 1, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom('break', 'tamper', 'corrupt', 'duplicate'), share, share, (chance, one, other) => {
         const weak = kindsOf({ [chance]: Math.min(one, other) }, 'datagram', 80);
         const strong = kindsOf({ [chance]: Math.max(one, other) }, 'datagram', 80);

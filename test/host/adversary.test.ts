@@ -290,7 +290,7 @@ describe('an adversary of two copies', () => {
     expect(second).toEqual({ type: 'restored', records: { page: 2, book: 3 }, damaged: ['note'] });
   });
 
-  it('throws other dice for each copy, the same ones each time', () => {
+  it('throws other dice for each copy, the same ones each time', async () => {
     const throws = fc.property(fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER }), (dice) => {
       const [one, other] = [0, 1].map(() => new SteppedAdversary(twoCopies).tell(heard(1), { dice }));
       const [first, second] = [0, 1].map((copy) => one!.noted(copy)[0]!.dice);
@@ -299,7 +299,7 @@ describe('an adversary of two copies', () => {
       expect(Number.isSafeInteger(second) && second! >= 0).toBe(true);
       expect(other!.bytes).toEqual(one!.bytes);
     });
-    fc.assert(throws, { numRuns: 50 });
+    await fc.assert(throws, { numRuns: 50 });
   });
 
   it('has finished only when both copies have', () => {
@@ -342,7 +342,7 @@ const events = fc.array(
 );
 
 describe('an adversary between two inputs', () => {
-  it('is a value: revived anywhere, goes on alike', () => {
+  it('is a value: revived anywhere, goes on alike', async () => {
     const goesOn = fc.property(events, fc.nat(), (told, cut) => {
       const [whole, revived] = [new SteppedAdversary(busy), new SteppedAdversary(busy)];
       for (const [index, event] of told.entries()) {
@@ -351,10 +351,10 @@ describe('an adversary between two inputs', () => {
       }
       expect(revived.bytes).toEqual(whole.bytes);
     });
-    fc.assert(goesOn, { numRuns: 100 });
+    await fc.assert(goesOn, { numRuns: 100 });
   });
 
-  it('folds to the same commands and the same bytes', () => {
+  it('folds to the same commands and the same bytes', async () => {
     const folds = fc.property(events, (told) => {
       const stepped = new SteppedAdversary(busy);
       const fold = new Fold(clerk, 'clerk-00', {}, wrappingOf(busy));
@@ -365,6 +365,6 @@ describe('an adversary between two inputs', () => {
         expect(fold.snapshot()).toEqual(stepped.bytes);
       }
     });
-    fc.assert(folds, { numRuns: 100 });
+    await fc.assert(folds, { numRuns: 100 });
   });
 });

@@ -85,13 +85,13 @@ describe('the draws about frames', () => {
   });
 });
 
-it('counts keys by their numbers as by their texts', () => {
+it('counts keys by their numbers as by their texts', async () => {
   const field = fc.oneof(fc.nat(6), fc.constantFrom('1', '01', '-1', -1, -0, 0.5, '0.5', 256, 1e15, '', 'a', 'b'));
   const uses = fc.array(fc.record({ kind: fc.constant('Hello'), round: field, by: field }), {
     maxLength: 200,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(byRound, byBoth), uses, (word, messages) => {
       const counts = new KeyCounts();
       const texts = messages.map((message) => declaredKey(word.definition, message));

@@ -35,8 +35,8 @@ const calls = fc.array(fc.record({ from: fc.nat(40), fails: fc.boolean(), afterM
 const narrow = { handshakesMax: 8, handshakesOfAddressMax: 4 };
 
 describe('the guard of a node', () => {
-  it('lets a peer in from its known address, and never evicts it, for any calls of strangers', () => {
-    fc.assert(
+  it('lets a peer in from its known address, and never evicts it, for any calls of strangers', async () => {
+    await fc.assert(
       fc.property(calls, (all) => {
         const { guard, clock } = guarded(narrow);
         guard.locate('peer-00', '192.0.2.1');
@@ -97,8 +97,8 @@ describe('the guard of a node', () => {
     expect([guard.isGreylisted('peer-00'), connect(guard, 'peer-00', '192.0.2.1')]).toEqual([false, 'in']);
   });
 
-  it('lets fifty peers of one address in at once, after the dials that they gave up while it was paused', () => {
-    fc.assert(
+  it('lets fifty peers of one address in at once, after the dials that they gave up while it was paused', async () => {
+    await fc.assert(
       fc.property(fc.nat(450), (givenUp) => {
         const guard = new AbuseGuard(guardLimits, 50, () => 0);
         guard.locate('peer-0', '192.0.2.1');
@@ -124,8 +124,8 @@ describe('the guard of a node', () => {
     expect(connect(guard, 'peer-00', '192.0.2.1')).toBe('in');
   });
 
-  it('decides alike after it was saved and loaded', () => {
-    fc.assert(
+  it('decides alike after it was saved and loaded', async () => {
+    await fc.assert(
       fc.property(calls, (all) => {
         const { guard, make, clock } = guarded({ ...narrow, offencesOfAddress: { perSecond: 0.1, burst: 1 } });
         let copy = make();

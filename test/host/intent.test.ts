@@ -54,8 +54,8 @@ const tallyOf = (seen: readonly IntentSeen[]) => {
 };
 
 describe('a watched role', () => {
-  it('takes the steps of the role, and asks for the same', () => {
-    fc.assert(
+  it('takes the steps of the role, and asks for the same', async () => {
+    await fc.assert(
       fc.property(courses, (places) => {
         expect(course(watchRole(lamp), places)).toEqual(course(lamp, places));
       }),
@@ -106,9 +106,9 @@ describe('a watched role', () => {
 });
 
 describe('a tally of runs', () => {
-  it('is the same in any order', () => {
-    fc.assert(
-      fc.property(fc.array(courses, { maxLength: 6 }), fc.infiniteStream(fc.nat()), (all, shuffle) => {
+  it('is the same in any order', async () => {
+    await fc.assert(
+      fc.property(fc.array(courses, { maxLength: 6 }), fc.iterator(fc.nat()), (all, shuffle) => {
         const seen = all.map(seenOn);
         const shuffled = seen
           .map((one) => ({ one, rank: shuffle.next().value }))

@@ -39,13 +39,13 @@ describe('occurrences', () => {
     expect(counter.next('group', '0')).toBe(0);
   });
 
-  it('of numbers that grow are right at each use, with gaps, and repeated late', () => {
+  it('of numbers that grow are right at each use, with gaps, and repeated late', async () => {
     const odd = fc.constantFrom('round=', 'round=07', 'round=7 term=1', 'term=7', '7', '=');
     const keys = fc.oneof(
       fc.nat(60).map((number) => `round=${number}`),
       odd,
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(keys, { maxLength: 100 }), (uses) => {
         const counter = new OccurrenceCounter();
         const before = uses.map((key, index) => uses.slice(0, index).filter((earlier) => earlier === key).length);

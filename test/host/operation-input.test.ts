@@ -63,9 +63,9 @@ it('an unknown operation and an input that is no object are declined', () => {
   expect(judgeInput(operations, 'put', [])).toMatchObject({ declined: 'badInput', field: '' });
 });
 
-it('whatever is accepted has canonical bytes, also deep inside a message', () => {
+it('whatever is accepted has canonical bytes, also deep inside a message', async () => {
   const anything = fc.anything({ withBigInt: true, withMap: true, withSet: true, withTypedArray: true });
-  fc.assert(
+  await fc.assert(
     fc.property(anything, (any) => {
       const judged = judge({ any });
       if ('field' in judged) return judged.field.startsWith('any');

@@ -19,8 +19,8 @@ describe('the causes of an event', () => {
     expect(ring.ancestors(7, 5)).toEqual([]);
   });
 
-  it('end where the ring has forgotten', () => {
-    fc.assert(
+  it('end where the ring has forgotten', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 60 }), (capacity, count) => {
         const ring = new CauseRing(capacity);
         for (let index = 0; index < count; index += 1) {
@@ -52,9 +52,9 @@ it('a ring that has wrapped goes on from its save, and leaves that as it is', ()
   }
 });
 
-it('rings that go on from one saved ring each keep exactly their own newest inputs', () => {
+it('rings that go on from one saved ring each keep exactly their own newest inputs', async () => {
   const count = fc.oneof(fc.nat(1_500), fc.constantFrom(255, 256, 257, 512));
-  fc.assert(
+  await fc.assert(
     fc.property(count, count, count, (room, shared, further) => {
       const rings = [0, 1, 2].map(() => new CauseRing(room + 1));
       const note = (ring: CauseRing, from: number, end: number, event: string) => {

@@ -109,8 +109,8 @@ describe('a planted violation', () => {
     expect(evaluationOf({ invariants: [oneModel] }, observations).finish(end).findings).toEqual([]);
   });
 
-  it('is found for every place of the wrong model, and never without one', () => {
-    fc.assert(
+  it('is found for every place of the wrong model, and never without one', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 2, max: 30 }), fc.option(fc.nat()), (nodes, culprit) => {
         const wrong = culprit === null ? -1 : 1 + (culprit % (nodes - 1));
         const commits = Array.from({ length: nodes }, (_, index) =>
@@ -310,8 +310,8 @@ describe('a checkpoint of the evaluation', () => {
     fc.constantFrom('f', 'g').map((fault) => observed(1, '', 'world-fault-hit', { fault })),
   );
 
-  it('continues to the same findings from any moment, through bytes', () => {
-    fc.assert(
+  it('continues to the same findings from any moment, through bytes', async () => {
+    await fc.assert(
       fc.property(fc.array(observation, { maxLength: 30 }), fc.nat({ max: 30 }), (run, moment) => {
         const whole = evaluationOf(options, run);
         const first = evaluationOf(options, run.slice(0, moment));

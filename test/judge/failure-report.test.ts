@@ -128,7 +128,7 @@ describe('a failure report', () => {
     expect(failureReport({ ...input, faults })).toContain('  x (2 hits): red\uFFFD[31m\uFFFDnext');
   });
 
-  it('fits the screen and ends in the commands, whatever it is given', () => {
+  it('fits the screen and ends in the commands, whatever it is given', async () => {
     const text = fc.string({ maxLength: 300 });
     const finding = fc.record({
       class: fc.constantFrom(...(Object.keys(exitCodes) as VerdictClass[])),
@@ -146,7 +146,7 @@ describe('a failure report', () => {
       scenario: text,
       commands: fc.constantFrom([], input.commands, [...input.commands, ...input.commands, ...input.commands]),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(inputs, (drawn) => {
         const lines = failureReport({ ...input, ...drawn }).split('\n');
         expect(lines.length).toBeLessThanOrEqual(reportLinesMax);

@@ -35,9 +35,9 @@ describe('the first difference of two traces', () => {
     expect(compare(writeTrace([]).files.trace, writeTrace([]).files.trace)).toBeUndefined();
   });
 
-  it('names the sequence number of one flipped byte, wherever it is', () => {
+  it('names the sequence number of one flipped byte, wherever it is', async () => {
     const offsets = fc.integer({ min: recordsAt, max: trace.length - 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(offsets, fc.integer({ min: 1, max: 255 }), (offset, mask) => {
         const edited = trace.slice();
         edited[offset] = edited[offset]! ^ mask;
@@ -147,8 +147,8 @@ describe('the path of a difference', () => {
   });
 });
 
-it('no number differs from what a trace keeps of it', () => {
-  fc.assert(
+it('no number differs from what a trace keeps of it', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.double(), fc.constantFrom(-0, NaN))), (numbers) => {
       expect(firstDifferingPath({ numbers }, decode(encode({ numbers })))).toBeUndefined();
     }),

@@ -50,8 +50,8 @@ function inFormat2(records: readonly PlainRecord[]) {
 }
 
 describe('format 3', () => {
-  test('is read as the same records as format 2, in fewer bytes, and leads from each arrival to its sending', () => {
-    fc.assert(
+  test('is read as the same records as format 2, in fewer bytes, and leads from each arrival to its sending', async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const three = run({}, seed);
         const records = three.records();
@@ -109,9 +109,9 @@ describe('format 3', () => {
 describe('fingerprints differ exactly where traces do', () => {
   const digests = ['sha256', 'fingerprint'] as const;
 
-  test('of runs with another seed, loss or message', () => {
+  test('of runs with another seed, loss or message', async () => {
     const edits = fc.tuple(fc.nat(1), fc.constantFrom(0.2, 0.2001, 0.25), fc.constantFrom(30, 31));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), edits, (seed, [further, loss, last]) => {
         const [traces, prints] = digests.map(
           (digest) => run({ digest }, seed).hash === run({ digest }, seed + further, loss, last).hash,
@@ -122,11 +122,11 @@ describe('fingerprints differ exactly where traces do', () => {
     );
   });
 
-  test('of records of which one is changed, left out, doubled or moved', () => {
+  test('of records of which one is changed, left out, doubled or moved', async () => {
     const records = manyInputs(recordsPerSegment + 9);
     const before = digests.map((digest) => written({ digest }, all(records)).hash);
     expect(before[1]).toMatch(/^[0-9a-f]{32}$/u);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(records.length - 2), fc.nat(6), (place, edit) => {
         const [one, next] = [records[place]!, records[place + 1]!];
         const changed = [{ at: one.at + 1 }, { node: 1 - one.node }, { value: { index: place + 1 } }].map((by) => [

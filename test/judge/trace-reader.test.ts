@@ -122,8 +122,8 @@ describe('a hostile trace', () => {
     expect(() => records.next()).toThrow(expect.objectContaining(refusal));
   });
 
-  it('is either read or refused, whatever the bytes', () => {
-    fc.assert(
+  it('is either read or refused, whatever the bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.boolean(), (noise, headed) => {
         const bytes = headed ? concatBytes(trace.subarray(0, start), noise) : noise;
         expect(['read', 'refused']).toContain(outcomeOf(bytes));
@@ -131,8 +131,8 @@ describe('a hostile trace', () => {
     );
   });
 
-  it('cut anywhere is told as cut, or is a whole shorter trace', () => {
-    fc.assert(
+  it('cut anywhere is told as cut, or is a whole shorter trace', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: start, max: trace.length - 1 }), (end) => {
         const { records, damage } = readerOf(trace.subarray(0, end)).index();
         const whole = (end - start) % recordBytes === 0;

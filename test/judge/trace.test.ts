@@ -148,13 +148,13 @@ describe('a checkpoint of the writer', () => {
     value: fc.oneof(fc.string(), fc.integer(), fc.uint8Array()),
   });
 
-  it('continues to the same hash from any moment, through bytes', () => {
+  it('continues to the same hash from any moment, through bytes', async () => {
     const cut = fc.record({
       records: fc.array(record, { maxLength: 60 }),
       at: fc.nat({ max: 60 }),
       before: fc.nat({ max: 1 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(cut, ({ records, at, before }) => {
         const all = [...manyInputs(before * (recordsPerSegment - 20)), ...records];
         const moment = Math.min(before * (recordsPerSegment - 20) + at, all.length);

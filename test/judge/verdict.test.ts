@@ -50,8 +50,8 @@ describe('a verdict', () => {
     expect(verdictOf([])).toBe('pass');
   });
 
-  it('is the strongest class found, in whatever order they were found', () => {
-    fc.assert(
+  it('is the strongest class found, in whatever order they were found', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(...classes), { minLength: 1 }), (found) => {
         const verdict = verdictOf(found.map((name) => ({ class: name })));
         expect(found).toContain(verdict);

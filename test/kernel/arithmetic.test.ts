@@ -169,21 +169,26 @@ describe('special values', () => {
 // Node's own functions are correct to an ulp or two; they are used here only as a second opinion.
 describe('random inputs, against Math', () => {
   const within = (from: number, to: number) => fc.double({ min: from, max: to, noNaN: true });
-  const expectAgreement = (ours: (x: number) => number, theirs: (x: number) => number, from: number, to: number) =>
-    fc.assert(
+  const expectAgreement = async (
+    ours: (x: number) => number,
+    theirs: (x: number) => number,
+    from: number,
+    to: number,
+  ) =>
+    await fc.assert(
       fc.property(within(from, to), (x) => relativeError(ours(x), theirs(x)) <= 2 ** -50),
       { numRuns: 2_000 },
     );
 
-  it('exp', () => expectAgreement(exp, Math.exp, -708, 709.7));
-  it('log', () => expectAgreement(log, Math.log, Number.MIN_VALUE, Number.MAX_VALUE));
-  it('log near 1', () => expectAgreement(log, Math.log, 0.5, 2));
-  it('sin', () => expectAgreement(sin, Math.sin, -1e6, 1e6));
-  it('cos', () => expectAgreement(cos, Math.cos, -1e6, 1e6));
+  it('exp', async () => await expectAgreement(exp, Math.exp, -708, 709.7));
+  it('log', async () => await expectAgreement(log, Math.log, Number.MIN_VALUE, Number.MAX_VALUE));
+  it('log near 1', async () => await expectAgreement(log, Math.log, 0.5, 2));
+  it('sin', async () => await expectAgreement(sin, Math.sin, -1e6, 1e6));
+  it('cos', async () => await expectAgreement(cos, Math.cos, -1e6, 1e6));
 
-  it('whole powers, to the error that their doc states', () => {
+  it('whole powers, to the error that their doc states', async () => {
     const base = fc.double({ min: 0.5, max: 2, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(
         base,
         fc.integer({ min: -1_000, max: 1_000 }),
@@ -192,8 +197,8 @@ describe('random inputs, against Math', () => {
     );
   });
 
-  it('whole powers of small integers are exact', () => {
-    fc.assert(
+  it('whole powers of small integers are exact', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -9, max: 9 }), fc.integer({ min: 0, max: 15 }), (x, n) => {
         expect(BigInt(pow(x, n))).toBe(BigInt(x) ** BigInt(n));
       }),
@@ -202,9 +207,9 @@ describe('random inputs, against Math', () => {
 });
 
 describe('order', () => {
-  it('is kept by the inverse normal distribution, which is odd about one half', () => {
+  it('is kept by the inverse normal distribution, which is odd about one half', async () => {
     const probability = fc.double({ min: 1e-12, max: 1, maxExcluded: true, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(probability, probability, (p, q) => {
         const [less, more] = p < q ? [p, q] : [q, p];
         expect(inverseNormal(less)).toBeLessThanOrEqual(inverseNormal(more) + 1e-8);

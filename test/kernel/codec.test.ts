@@ -84,9 +84,9 @@ describe('keys', () => {
     expect(hexOf(map(keys))).toBe(hexOf(map(ordered)));
   });
 
-  it('order as their encodings do', () => {
+  it('order as their encodings do', async () => {
     const text = fc.string({ unit: 'binary' });
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (one, other) => {
         const [left, right] = [encode(one), encode(other)];
         expect(Math.sign(compareKeys(one, other))).toBe(Math.sign(Buffer.compare(left, right)));
@@ -133,16 +133,16 @@ function withoutMinusZero(value: Value): Value {
 }
 
 describe('a value', () => {
-  it('comes back as it was', () => {
-    fc.assert(
+  it('comes back as it was', async () => {
+    await fc.assert(
       fc.property(anyValue, (value) => {
         expect(decode(encode(value))).toEqual(withoutMinusZero(value));
       }),
     );
   });
 
-  it('is read from a range of bytes, and from no byte beyond it', () => {
-    fc.assert(
+  it('is read from a range of bytes, and from no byte beyond it', async () => {
+    await fc.assert(
       fc.property(anyValue, fc.uint8Array(), (value, around) => {
         const bytes = concatBytes(around, encode(value), around);
         const [start, end] = [around.length, bytes.length - around.length];
@@ -272,12 +272,12 @@ describe('bytes from outside', () => {
     return value === undefined || equalBytes(encode(value), bytes);
   };
 
-  it('have one spelling for each value, if they have one at all', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), isOneSpelling), { numRuns: 2_000 });
+  it('have one spelling for each value, if they have one at all', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), isOneSpelling), { numRuns: 2_000 });
   });
 
-  it('that were changed in one place give another value or none', () => {
-    fc.assert(
+  it('that were changed in one place give another value or none', async () => {
+    await fc.assert(
       fc.property(anyValue, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, place, change) => {
         const bytes = encode(value).slice();
         const original = bytes.slice();

@@ -93,17 +93,17 @@ describe('keys', () => {
     expect(keys.size).toBe(100_000);
   });
 
-  it('of different names differ', () => {
-    fc.assert(
+  it('of different names differ', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (one, other) => {
         expect(nameOf(childKey(key, one)) === nameOf(childKey(key, other))).toBe(one === other);
       }),
     );
   });
 
-  it('of different pairs of numbers differ, up to 2^53 − 1', () => {
+  it('of different pairs of numbers differ, up to 2^53 − 1', async () => {
     const number = fc.oneof(fc.maxSafeNat(), fc.nat(3));
-    fc.assert(
+    await fc.assert(
       fc.property(number, number, number, number, (a, b, c, d) => {
         expect(nameOf(numberedKey(key, a, b)) === nameOf(numberedKey(key, c, d))).toBe(a === c && b === d);
       }),
@@ -140,8 +140,8 @@ describe('keys', () => {
 describe('dice', () => {
   const dice = fc.maxSafeNat();
 
-  it('choose an integer in [0, n), for each n', () => {
-    fc.assert(
+  it('choose an integer in [0, n), for each n', async () => {
+    await fc.assert(
       fc.property(dice, fc.string(), fc.integer({ min: 1, max: 0x7fff_ffff }), (die, purpose, n) => {
         const chosen = choose(die, purpose, n);
         expect(Number.isInteger(chosen) && chosen >= 0 && chosen < n).toBe(true);
@@ -153,8 +153,8 @@ describe('dice', () => {
     expect(() => choose(1, 'peer', n)).toThrow('choose needs 1 ≤ n');
   });
 
-  it('say the same to the same question, and something else to another', () => {
-    fc.assert(
+  it('say the same to the same question, and something else to another', async () => {
+    await fc.assert(
       fc.property(dice, dice, (one, other) => {
         expect(uniform(one, 'retry')).toBe(uniform(one, 'retry'));
         expect(uniform(one, 'retry') === uniform(other, 'retry')).toBe(one === other);
@@ -186,8 +186,8 @@ describe('samplers', () => {
     expect(logNormal(0.9772498680518208, 40, 0.4) / (40 * Math.exp(0.8))).toBeCloseTo(1, 8);
   });
 
-  it('rise with their one uniform, as an inverse distribution function does', () => {
-    fc.assert(
+  it('rise with their one uniform, as an inverse distribution function does', async () => {
+    await fc.assert(
       fc.property(unit, unit, (u, v) => {
         const [less, more] = u < v ? [u, v] : [v, u];
         expect(exponential(less, 5)).toBeLessThanOrEqual(exponential(more, 5));
@@ -196,8 +196,8 @@ describe('samplers', () => {
     );
   });
 
-  it('count runs: the largest k with u < p^k', () => {
-    fc.assert(
+  it('count runs: the largest k with u < p^k', async () => {
+    await fc.assert(
       fc.property(unit, fc.double({ min: 0, max: 0.99, noNaN: true }), (u, p) => {
         const k = runLength(u, p, 1_000);
         expect(k === 0 || u < p ** k * (1 + 1e-9)).toBe(true);
@@ -210,9 +210,9 @@ describe('samplers', () => {
     expect(runLength(0, 0, 9)).toBe(0);
   });
 
-  it('let a weaker fault hit a subset of what a stronger one hits', () => {
+  it('let a weaker fault hit a subset of what a stronger one hits', async () => {
     const chance = fc.double({ min: 0, max: 0.99, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(unit, chance, chance, (u, p, q) => {
         const [weak, strong] = p < q ? [p, q] : [q, p];
         expect(runLength(u, weak, 50)).toBeLessThanOrEqual(runLength(u, strong, 50));

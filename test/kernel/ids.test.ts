@@ -47,11 +47,11 @@ describe('the order of ids', () => {
     expect(compareNodeIds('worker-01', 'worker-01')).toBe(0);
   });
 
-  it('is total among ids', () => {
+  it('is total among ids', async () => {
     const id = fc
       .tuple(fc.constantFrom('worker', 'ring', 'ring-member'), fc.nat(200))
       .map(([role, index]) => makeNodeId(role, index));
-    fc.assert(
+    await fc.assert(
       fc.property(id, id, id, (a, b, c) => {
         expect(Math.sign(compareNodeIds(a, b))).toBe(0 - Math.sign(compareNodeIds(b, a)));
         expect(compareNodeIds(a, b) === 0).toBe(a === b);
@@ -61,9 +61,9 @@ describe('the order of ids', () => {
     );
   });
 
-  it('is that of role and number, also where roles begin alike and ids have one length', () => {
+  it('is that of role and number, also where roles begin alike and ids have one length', async () => {
     const part = fc.tuple(fc.constantFrom('a', 'a1', 'ab', 'a-b', 'ab-c', 'a1-b', 'b'), fc.nat(1_200));
-    fc.assert(
+    await fc.assert(
       fc.property(part, part, ([role, index], [otherRole, otherIndex]) => {
         const order = compareText(role, otherRole) || Math.sign(index - otherIndex);
         expect(Math.sign(compareNodeIds(makeNodeId(role, index), makeNodeId(otherRole, otherIndex)))).toBe(order);

@@ -33,8 +33,8 @@ describe('a drifting clock', () => {
     expect(scaleByPpm(123, 0)).toBe(123);
   });
 
-  it('has counted a span when the true time for it has passed, and not much earlier', () => {
-    fc.assert(
+  it('has counted a span when the true time for it has passed, and not much earlier', async () => {
+    await fc.assert(
       fc.property(fc.nat(3_600_000_000), fc.integer({ min: -500, max: 500 }), (span, ratePpm) => {
         const trueTime = unscaleByPpm(span, ratePpm);
         expect(scaleByPpm(trueTime, ratePpm)).toBeGreaterThanOrEqual(span - 1);
@@ -44,8 +44,8 @@ describe('a drifting clock', () => {
     );
   });
 
-  it('never goes back', () => {
-    fc.assert(
+  it('never goes back', async () => {
+    await fc.assert(
       fc.property(fc.nat(1e9), fc.nat(1e6), fc.integer({ min: -500_000, max: 500_000 }), (elapsed, more, ratePpm) => {
         expect(scaleByPpm(elapsed + more, ratePpm)).toBeGreaterThanOrEqual(scaleByPpm(elapsed, ratePpm));
       }),

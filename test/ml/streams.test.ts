@@ -18,8 +18,8 @@ test('numbers that are drawn at once are those of the stream', () => {
   expect([...drawn]).toEqual(Array.from(drawn, streamOf(key)));
 });
 
-test('a permutation holds every index once', () => {
-  fc.assert(
+test('a permutation holds every index once', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.nat({ max: 200 }), (seed, count) => {
       const order = permutation(count, streamOf(seedKey(seed, 0)));
       expect([...order].sort((a, b) => a - b)).toEqual(Array.from({ length: count }, (_, index) => index));

@@ -35,29 +35,29 @@ function expectPairs(vectors: readonly Float32Array[]): void {
 }
 
 describe('distances', () => {
-  test('of each two vectors are what the definition says, and symmetric', () => {
-    fc.assert(fc.property(small, expectPairs));
+  test('of each two vectors are what the definition says, and symmetric', async () => {
+    await fc.assert(fc.property(small, expectPairs));
     expectPairs(long);
   });
 
-  test('from a centre are, too', () => {
+  test('from a centre are, too', async () => {
     const fromFirst = (vectors: readonly Float32Array[]): void => {
       const centre = Float64Array.from(vectors[0]!, (value) => value / 2);
       expect([...squaredDistancesFrom(centre, vectors)]).toEqual(
         vectors.map((vector) => squaredDistance(centre, vector)),
       );
     };
-    fc.assert(fc.property(small, fromFirst));
+    await fc.assert(fc.property(small, fromFirst));
     fromFirst(long);
   });
 });
 
-test('a weighted sum is what the definition says', () => {
+test('a weighted sum is what the definition says', async () => {
   const byDefinition = (vectors: readonly Float32Array[], weights: readonly number[]): number[] =>
     Array.from(vectors[0]!, (_, index) =>
       vectors.reduce((sum, vector, row) => sum + weights[row]! * vector[index]!, 0),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(
       small,
       fc.array(fc.integer({ min: -8, max: 8 }), { minLength: 11, maxLength: 11 }),

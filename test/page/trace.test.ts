@@ -52,8 +52,8 @@ function happenedBefore({ columns, cause }: TraceWindow): boolean[][] {
 }
 
 describe('past and future of an event', () => {
-  it('are those of the definition', () => {
-    fc.assert(
+  it('are those of the definition', async () => {
+    await fc.assert(
       fc.property(smallTraces, fc.nat(), (events, chosen) => {
         const window = windowOf(events);
         const about = chosen % events.length;

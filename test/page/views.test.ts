@@ -24,12 +24,12 @@ import { syntheticEvents, syntheticSummary } from './synthetic-run.ts';
 describe('the stretch of time', () => {
   const end = 10_000_000;
 
-  it('never leaves the run, however far somebody drags', () => {
+  it('never leaves the run, however far somebody drags', async () => {
     const [begins, lengths] = [
       fc.double({ min: -1e8, max: 1e8, noNaN: true }),
       fc.double({ min: 1, max: 1e8, noNaN: true }),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(begins, lengths, (from, span) => {
         const view = clampView({ from, to: from + span }, end);
         expect(view.to - view.from).toBeGreaterThan(0);
@@ -85,7 +85,7 @@ it('each node has a line of its own, and lines of hidden roles leave no gap', ()
   expect(workers.y[5]).toBeLessThan(all.y[5]!);
 });
 
-it('an address shows what it was written for', () => {
+it('an address shows what it was written for', async () => {
   const places = fc.record({
     run: fc.string({ minLength: 1 }),
     event: fc.nat(),
@@ -93,7 +93,7 @@ it('an address shows what it was written for', () => {
     beside: fc.string({ minLength: 1 }),
     view: fc.record({ from: fc.nat(1_000), to: fc.integer({ min: 1_001, max: 1e12 }) }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(places, (place) => {
       expect(readPlace(writePlace(place))).toEqual(place);
     }),

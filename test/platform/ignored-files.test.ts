@@ -53,7 +53,7 @@ test.skipIf(!hasGit)('a folder that a stronger file includes again keeps the oth
   expect(listIgnored(cwd)).toEqual(askGit(cwd));
 });
 
-test.skipIf(!hasGit)('drawn rules in several files at once mean what they mean to git (needs git)', () => {
+test.skipIf(!hasGit)('drawn rules in several files at once mean what they mean to git (needs git)', async () => {
   const cwd = createRepository();
   const step = fc.constantFrom('x', 'y', 'z', 'out', '*', '**', 'a.js', '*.js', '[xy]');
   const steps = fc.array(step, { minLength: 1, maxLength: 3 }).map((all) => all.join('/'));
@@ -63,7 +63,7 @@ test.skipIf(!hasGit)('drawn rules in several files at once mean what they mean t
     for (const [index, place] of places.entries()) writeFileSync(join(cwd, place), texts[index]!);
     expect(listIgnored(cwd)).toEqual(askGit(cwd));
   });
-  fc.assert(agreesWithGit);
+  await fc.assert(agreesWithGit);
 });
 
 test('the root of the file system is not ignored', () => {

@@ -30,8 +30,8 @@ describe('values as JSON', () => {
     expect(valueToJson({ $bytes: 'not bytes' })).toBe('{"$$bytes":"not bytes"}');
   });
 
-  it('reads back as a value of the same canonical bytes', () => {
-    fc.assert(
+  it('reads back as a value of the same canonical bytes', async () => {
+    await fc.assert(
       fc.property(value, (drawn) => {
         const text = valueToJson(drawn);
         expect(text).not.toContain('\n');

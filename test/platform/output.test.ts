@@ -9,8 +9,8 @@ import { anyValue } from '../support/values/json-values.ts';
 
 const jsonOf = (value: Value): string => Buffer.from(new Output().json(value).take()).toString();
 
-it('writes a value as journals do, with escapes for unprintable characters', () => {
-  fc.assert(
+it('writes a value as journals do, with escapes for unprintable characters', async () => {
+  await fc.assert(
     fc.property(anyValue, (value) => {
       expect(jsonOf(value)).toBe(escapedIn(valueToJson(value)));
     }),

@@ -34,9 +34,9 @@ test.each([
   expect(quoteOnWindows(word)).toBe(written);
 });
 
-test('a program on Windows reads a quoted word back as it was meant', () => {
+test('a program on Windows reads a quoted word back as it was meant', async () => {
   const words = fc
     .string({ unit: fc.constantFrom('a', ' ', '\\', '"', "'", '&') })
     .filter((word) => !/^a+$/u.test(word));
-  fc.assert(fc.property(words, (word) => readQuoted(quoteOnWindows(word)) === word));
+  await fc.assert(fc.property(words, (word) => readQuoted(quoteOnWindows(word)) === word));
 });

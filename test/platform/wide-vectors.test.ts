@@ -38,10 +38,10 @@ function memoryAfter(module: WebAssembly.Module, inputs: number, outputs: number
   return Buffer.from(memory.buffer);
 }
 
-test('kernels of any shape leave the same memory', ({ skip }) => {
+test('kernels of any shape leave the same memory', async ({ skip }) => {
   if (process.arch !== 'x64') return skip('wide vectors need x86-64');
   const side = (max: number) => fc.integer({ min: 1, max });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.tuple(side(300), side(20), side(48)), (shape) => {
       expect(memoryAfter(wide!, ...shape).equals(memoryAfter(narrow, ...shape))).toBe(true);
     }),

@@ -144,8 +144,8 @@ test.each([
   ['HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nab\r\nc', true],
   ['HTTP/1.1 200\r\nTransfer-Encoding: chunked\r\n\r\n4;x=y\r\nab\r\n\r\n1\r\nc\r\n0\r\nSum: 1\r\n\r\n', true],
   ['HTTP/1.0 200 OK\r\n\r\nab\r\nc', false],
-])('an answer is read from any pieces: %j', (text, keepsAlive) => {
-  fc.assert(
+])('an answer is read from any pieces: %j', async (text, keepsAlive) => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: text.length }), (size) => {
       const reader = new AnswerReader('GET');
       let reading: Reading;

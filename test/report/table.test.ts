@@ -26,10 +26,10 @@ describe('a table as CSV', () => {
     expect(() => csvOf({ columns: ['a', 'b'], rows: [[1]] })).toThrow('a cell for each column');
   });
 
-  it('says the same when it is read again', () => {
+  it('says the same when it is read again', async () => {
     const words = fc.string().filter((text) => !/^ *[=@+-]/u.test(text));
     const cells = fc.tuple(words, fc.integer(), words);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(cells, { minLength: 1 }), (rows) => {
         const text = csvOf({ columns: ['first', 'second', 'third'], rows });
         expect(text.endsWith('\r\n')).toBe(true);

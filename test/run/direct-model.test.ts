@@ -34,7 +34,7 @@ const countKinds = ({ listData }) =>
   Object.fromEntries(directRounds.countableKinds.map((kind) => [kind, listData(kind).length]));
 
 function sameModel(project, changeTasks?) {
-  return fc.asyncProperty(drawnSettings, async (words) => {
+  return fc.property(drawnSettings, async (words) => {
     // Some settings do not combine, in any world.
     const simulated = await project.run('sim', words).catch(() => undefined);
     fc.pre(simulated !== undefined && simulated.listData('round-overdue').length === 0);
@@ -62,7 +62,7 @@ test('that property fails if the workers of one world train differently in one r
       train.run(input.round === 3 ? { ...input, rate: input.rate * 1.01 } : input, context);
     return new Map([...tasks].map(([name, task]) => [name, task === train ? { ...train, run } : task]));
   };
-  const checking = fc.assert(sameModel(new TuningProject(), plant), {
+  const checking = await fc.assert(sameModel(new TuningProject(), plant), {
     numRuns: 3,
     maxSkipsPerRun: 5,
     endOnFailure: true,

@@ -97,7 +97,7 @@ describe('a restored start', () => {
     async (draws) => {
       const seeds = fc.uniqueArray(fc.nat(), { minLength: 3, maxLength: 3 });
       await fc.assert(
-        fc.asyncProperty(seeds, fc.integer({ min: 1, max: 3_000 }), async ([first, ...others], untilMs) => {
+        fc.property(seeds, fc.integer({ min: 1, max: 3_000 }), async ([first, ...others], untilMs) => {
           const sets = [`draws=${draws}`, `warm={ until: ${untilMs}ms, seed: ${first} }`];
           const of = (seed: number): ResolvedScenario => resolved(coldText, sets, { seed }, registry);
           const [run, load] = [hunter(), vi.spyOn(SimWorld.prototype, 'load').mockClear()];

@@ -103,8 +103,8 @@ describe('the faults of a seed', () => {
     }
   });
 
-  it('stand in the resolved file as data, which resolves to the same scenario', () => {
-    fc.assert(
+  it('stand in the resolved file as data, which resolves to the same scenario', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: 1_000_000 }), (seed) => {
         const scenario = resolved(wideText, [], { seed });
         const text = toYaml(scenario, registry);

@@ -183,8 +183,8 @@ describe('drawn selections', () => {
     expect(selection('a', 1)).not.toEqual(selection('b', 1));
   });
 
-  it('removing a node re-picks no other', () => {
-    fc.assert(
+  it('removing a node re-picks no other', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.nat({ max: 39 }), (seed, removed) => {
         const key = seedKey(seed, 0);
         const whole = rankedByHash(ids, key);

@@ -92,8 +92,8 @@ const scenarioText = fc
 const again = (scenario: ResolvedScenario): ResolvedScenario => resolved(toYaml(scenario, registry));
 
 describe('scenario.resolved.yaml', () => {
-  it('resolves to the same scenario again, whatever was written', () => {
-    fc.assert(
+  it('resolves to the same scenario again, whatever was written', async () => {
+    await fc.assert(
       fc.property(scenarioText, fc.nat(), (text, seed) => {
         const scenario = resolved(text, [], { seed });
         expect(again(scenario)).toEqual(scenario);

@@ -42,10 +42,10 @@ describe('whom a wrapping means', () => {
     expect(wrapsOf('worker: { as: silence, who: all }')[0]!.nodes).toHaveLength(40);
   });
 
-  it('a number, drawn: fewer liars are some of more, with each seed others, and however they lie', () => {
+  it('a number, drawn: fewer liars are some of more, with each seed others, and however they lie', async () => {
     const drawn = (count: number, seed: number, as = 'ipm') =>
       wrapsOf(`worker: { as: ${as}, count: ${count} }`, seed)[0]!.nodes;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(1_000), fc.nat(40), fc.nat(40), (seed, one, other) => {
         const [few, many] = [Math.min(one, other), Math.max(one, other)];
         const more = drawn(many, seed);

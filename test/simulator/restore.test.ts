@@ -97,7 +97,7 @@ describe('a busy world', () => {
     expect(whole.events).toBeGreaterThan(700);
   });
 
-  test('restored at any moment ends the same', () => {
+  test('restored at any moment ends the same', async () => {
     const endsTheSame = fc.property(fc.integer({ min: 1, max: whole.events - 1 }), (cutAt) => {
       const first = new SimulatedRun(everything);
       first.world.begin();
@@ -110,11 +110,11 @@ describe('a busy world', () => {
       first.finish();
       expect(first.hashes()).toEqual(whole.hashes);
     });
-    fc.assert(endsTheSame, { numRuns: 15 });
+    await fc.assert(endsTheSame, { numRuns: 15 });
   });
 
-  test('saved as a value at any moment is changed by none of the worlds that go on from it', () => {
-    fc.assert(
+  test('saved as a value at any moment is changed by none of the worlds that go on from it', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: whole.events - 1 }), (cutAt) => {
         const first = new SimulatedRun(everything);
         first.world.begin();

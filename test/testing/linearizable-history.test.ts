@@ -62,14 +62,14 @@ describe('a history of invocations and returns', () => {
     expect(() => verdictOf([invoke('a', write(1)), nothing])).toThrow('a was given undefined');
   });
 
-  it('gives the answer of the whole order, although it keeps the nearest predecessors only', () => {
+  it('gives the answer of the whole order, although it keeps the nearest predecessors only', async () => {
     const anyEvent = fc.record({
       client: fc.constantFrom('a', 'b', 'c'),
       register: fc.constantFrom('x', 'y'),
       value: fc.nat(2),
       writes: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyEvent, { maxLength: 14 }), (drawn) => {
         const history: Event[] = [];
         const timed: {

@@ -24,7 +24,7 @@ const roles = [hastyCounter, counterClient];
 describe('drawn faults', () => {
   it('are such as the scenario understands, of every kind', async () => {
     const loaded = await scenarioOf(file);
-    const lists = fc.sample(faultsOf(loaded, { untilMs: 2_000, countMax: 12 }), { numRuns: 25, seed: 3 });
+    const lists = await fc.sample(faultsOf(loaded, { untilMs: 2_000, countMax: 12 }), { numRuns: 25, seed: 3 });
     for (const faults of lists) {
       const { scenario } = await scenarioOf(file, { faults });
       expect(scenario.faults.slice(1).map(({ id, drawn }) => [id, drawn])).toEqual(faults.map(({ id }) => [id, true]));
@@ -40,7 +40,7 @@ describe('drawn faults', () => {
 
   it('name only nodes that the drawn settings leave', async () => {
     const settings = { 'nodes.counter-client': fc.integer({ min: 1, max: 3 }) };
-    const cases = fc.sample(await casesOf({ scenario: file, settings, faults: {} }), { numRuns: 25, seed: 3 });
+    const cases = await fc.sample(await casesOf({ scenario: file, settings, faults: {} }), { numRuns: 25, seed: 3 });
     for (const drawn of cases) await scenarioOf(file, drawn);
     const fewest = cases.filter(({ set }) => set['nodes.counter-client'] === 1);
     expect(JSON.stringify(fewest)).toContain('counter-client-00');
@@ -56,7 +56,7 @@ describe('drawn faults', () => {
       untilMs: 50,
       lastingMsMax: 9,
     };
-    for (const faults of fc.sample(faultsOf(loaded, choice), 50)) {
+    for (const faults of await fc.sample(faultsOf(loaded, choice), { numRuns: 50 })) {
       expect(faults.length).toBeLessThanOrEqual(2);
       for (const fault of faults) {
         expect(fault['pause']).toEqual({ id: 'counter-client-01' });
@@ -68,9 +68,9 @@ describe('drawn faults', () => {
   });
 
   it('leave out what takes two nodes where there is one', async () => {
-    const lists = fc.sample(
+    const lists = await fc.sample(
       faultsOf(await scenarioOf({ ...calm, name: 'alone', nodes: { counter: 1 } }, { roles: [counter] })),
-      100,
+      { numRuns: 100 },
     );
     expect(lists.flat().some((fault) => 'partition' in fault || 'gate' in fault || 'link' in fault)).toBe(false);
   });
@@ -80,7 +80,7 @@ describe('a scenario as a property', () => {
   it('draws seeds, settings and faults, and runs each case', async () => {
     const settings = { 'counter.increments': fc.integer({ min: 1, max: 3 }) };
     const options = { scenario: file, settings, seeds: fc.integer({ min: 1, max: 9 }) };
-    const cases = fc.sample(await casesOf({ ...options, faults: { kinds: ['kill'] } }), 20);
+    const cases = await fc.sample(await casesOf({ ...options, faults: { kinds: ['kill'] } }), { numRuns: 20 });
     expect(cases.every(({ seed, set }) => seed <= 9 && Number(set['counter.increments']) <= 3)).toBe(true);
     const seen: number[] = [];
     await fc.assert(await scenarioProperty({ ...options, require: ({ scenario }) => void seen.push(scenario.seed) }), {

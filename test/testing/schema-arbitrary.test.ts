@@ -11,6 +11,7 @@ import {
   NodeIdSchema,
 } from '../../src/authoring/protocols/message-definitions.ts';
 import { decode, encode, type Value } from '../../src/kernel/codec.ts';
+import { checkProperty } from '../../src/testing/check-property.ts';
 import { nearMissesOf } from '../../src/testing/hostile-values.ts';
 import { hostileMessagesOf, messagesOf } from '../../src/testing/message-arbitrary.ts';
 import { valuesOf } from '../../src/testing/schema-arbitrary.ts';
@@ -45,40 +46,47 @@ const schemas: Readonly<Record<string, Schema.Top>> = {
 };
 
 describe('values of a schema', () => {
-  it.each(Object.keys(schemas))('satisfy it: %s', (name) => {
+  it.each(Object.keys(schemas))('satisfy it: %s', async (name) => {
     const is = Schema.is(schemas[name]! as Schema.Codec<unknown>);
-    fc.assert(
+    await fc.assert(
       fc.property(valuesOf(schemas[name]!), (value) => {
         expect(is(value)).toBe(true);
       }),
     );
   });
 
-  it('reach the bounds of the schema', () => {
-    const drawn = fc.sample(valuesOf(schemas['bounded integer']!), { numRuns: 500, seed: 1 });
+  it('reach the bounds of the schema', async () => {
+    const drawn = await fc.sample(valuesOf(schemas['bounded integer']!), { numRuns: 500, seed: 1 });
     expect([...new Set(drawn)].sort((a, b) => Number(a) - Number(b))).toEqual([-3, -2, -1, 0, 1, 2, 3, 4, 5]);
-    const optional = fc.sample(valuesOf(schemas['struct']!), { numRuns: 200, seed: 1 }) as object[];
+    const optional = (await fc.sample(valuesOf(schemas['struct']!), { numRuns: 200, seed: 1 })) as object[];
     expect(new Set(optional.map((value) => 'b' in value))).toEqual(new Set([true, false]));
   });
 
-  it('shrink to small ones that the schema still allows', () => {
-    const failing = (schema: Schema.Top, passes: (value: never) => boolean) =>
-      fc.check(
-        fc.property(valuesOf(schema), (value) => passes(value as never)),
-        { numRuns: 1_000 },
+  it('shrink to small ones that the schema still allows', async () => {
+    const failing = async (schema: Schema.Top, passes: (value: never) => boolean) =>
+      (
+        await checkProperty(
+          fc.property(valuesOf(schema), (value) => passes(value as never)),
+          { numRuns: 1_000 },
+        )
       ).counterexample?.[0];
-    expect(failing(CountSchema, (count: number) => count < 7)).toBe(7);
-    expect(failing(schemas['bounded list']!, (list: number[]) => list.length < 2)).toHaveLength(2);
-    const tree = failing(TreeSchema as unknown as Schema.Top, (value: Tree) => value.children.length === 0) as Tree;
+    expect(await failing(CountSchema, (count: number) => count < 7)).toBe(7);
+    expect(await failing(schemas['bounded list']!, (list: number[]) => list.length < 2)).toHaveLength(2);
+    const tree = (await failing(
+      TreeSchema as unknown as Schema.Top,
+      (value: Tree) => value.children.length === 0,
+    )) as Tree;
     expect(tree).toEqual({ value: 0, children: [{ value: 0, children: [] }] });
   });
 
-  it('stand within what a filter of ones own says of itself', () => {
+  it('stand within what a filter of ones own says of itself', async () => {
     const ofLength = (length: number, annotations: Schema.Annotations.Filter = {}) =>
       Schema.Uint8Array.check(Schema.makeFilter((bytes: Uint8Array) => bytes.length === length, annotations));
     const told = ofLength(64, { arbitraryConstraint: { minLength: 64, maxLength: 64 } });
-    expect(fc.sample(valuesOf(told), 3).every((bytes) => bytes.length === 64)).toBe(true);
-    expect(() => fc.sample(valuesOf(ofLength(5_000)), 1)).toThrow(/refused 20000 drawn values .* arbitraryConstraint/u);
+    expect((await fc.sample(valuesOf(told), { numRuns: 3 })).every((bytes) => bytes.length === 64)).toBe(true);
+    await expect(async () => await fc.sample(valuesOf(ofLength(5_000)), { numRuns: 1 })).rejects.toThrow(
+      /refused 20000 drawn values .* arbitraryConstraint/u,
+    );
   });
 });
 
@@ -109,55 +117,56 @@ const accepts = (message: { kind: string }) =>
   protocol.messages.find(({ kind }) => kind === message.kind)!.accepts(message);
 
 describe('messages of a protocol', () => {
-  it('are of every kind, and such as receivers accept', () => {
-    fc.assert(
+  it('are of every kind, and such as receivers accept', async () => {
+    await fc.assert(
       fc.property(messagesOf(protocol), (message) => {
         expect(accepts(message)).toBe(true);
       }),
     );
-    const kinds = fc.sample(messagesOf(protocol), { numRuns: 100, seed: 1 }).map(({ kind }) => kind);
+    const kinds = (await fc.sample(messagesOf(protocol), { numRuns: 100, seed: 1 })).map(({ kind }) => kind);
     expect(new Set(kinds)).toEqual(new Set(['VoteAsked', 'VoteGiven']));
   });
 
-  it('take a field from the caller, who keeps to the schema', () => {
+  it('take a field from the caller, who keeps to the schema', async () => {
     const fields = { candidate: fc.constantFrom('member-00', 'member-01') };
-    fc.assert(
+    await fc.assert(
       fc.property(messagesOf(protocol, { kinds: ['VoteAsked'], fields }), (message) => {
         expect(['member-00', 'member-01']).toContain(message['candidate']);
       }),
     );
-    expect(() =>
-      fc.sample(messagesOf(protocol, { kinds: ['VoteAsked'], fields: { candidate: fc.constant('nobody') } })),
-    ).toThrow(/candidate.*outside of its schema|outside of its schema/u);
+    await expect(
+      async () =>
+        await fc.sample(messagesOf(protocol, { kinds: ['VoteAsked'], fields: { candidate: fc.constant('nobody') } })),
+    ).rejects.toThrow(/candidate.*outside of its schema|outside of its schema/u);
     expect(() => messagesOf(protocol, { kinds: ['Vote'] })).toThrow(
       /has no such message; it has VoteAsked, VoteGiven/u,
     );
   });
 
-  it('are drawn for every protocol that ships', () => {
+  it('are drawn for every protocol that ships', async () => {
     for (const shipped of new Set([...builtinRoles, ringMember].flatMap(({ protocols }) => protocols))) {
       if (shipped.messages.length === 0) continue;
       const of = (message: { kind: string }) =>
         shipped.messages.find(({ kind }) => kind === message.kind)!.accepts(message);
-      fc.assert(
+      await fc.assert(
         fc.property(messagesOf(shipped), (message) => of(message)),
         { numRuns: 8 },
       );
-      fc.assert(
+      await fc.assert(
         fc.property(hostileMessagesOf(shipped), (message) => !of(message)),
         { numRuns: 8 },
       );
     }
   });
 
-  it('are hostile by little: they travel, have a kind, and no receiver accepts them', () => {
-    fc.assert(
+  it('are hostile by little: they travel, have a kind, and no receiver accepts them', async () => {
+    await fc.assert(
       fc.property(hostileMessagesOf(protocol), (message) => {
         expect(accepts(message)).toBe(false);
         expect(decode(encode(message))).toEqual(message);
       }),
     );
-    const hostile = fc.sample(hostileMessagesOf(protocol, { kinds: ['VoteGiven'] }), { numRuns: 2_000, seed: 1 });
+    const hostile = await fc.sample(hostileMessagesOf(protocol, { kinds: ['VoteGiven'] }), { numRuns: 2_000, seed: 1 });
     expect(hostile.some((message) => message['term'] === -1)).toBe(true);
     expect(hostile.some((message) => Array.isArray(message['log']) && message['log'].length === 5)).toBe(true);
     expect(hostile.some((message) => 'unknownField' in message)).toBe(true);
@@ -166,9 +175,9 @@ describe('messages of a protocol', () => {
 });
 
 describe('near misses', () => {
-  it('travel whatever the schema is', () => {
+  it('travel whatever the schema is', async () => {
     for (const schema of Object.values(schemas)) {
-      fc.assert(
+      await fc.assert(
         fc.property(nearMissesOf(schema.ast), (value: Value) => {
           // Not the values themselves are compared: -0 arrives as 0.
           expect(encode(decode(encode(value))!)).toEqual(encode(value));

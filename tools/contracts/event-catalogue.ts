@@ -62,21 +62,21 @@ export const latestOf = (versions: readonly EventVersion[], name: string): Event
   versions.findLast((one) => one.name === name);
 
 /** The fullest of a few drawn values. */
-function goldenOf({ schema }: EventKind): EventVersion['golden'] {
+async function goldenOf({ schema }: EventKind): Promise<EventVersion['golden']> {
   const gapsIn = (value: unknown): number => JSON.stringify(value).match(/null|\[\]|""/gu)?.length ?? 0;
-  const [data] = fc
-    .sample(valuesOf(schema), { seed: 1, numRuns: 16 })
-    .toSorted((a, b) => gapsIn(a) - gapsIn(b)) as ValueMap[];
+  const [data] = (await fc.sample(valuesOf(schema), { seed: 1, numRuns: 16 })).toSorted(
+    (a, b) => gapsIn(a) - gapsIn(b),
+  ) as ValueMap[];
   return { data: jsonOf(data!), bytes: toHex(encode(data!)) };
 }
 
 /** Adds new kinds, and a version of each changed kind that `raised` names. It never changes or removes a version. */
-export function extendCatalogue(
+export async function extendCatalogue(
   frozen: readonly EventVersion[],
   kinds: readonly EventKind[],
   raised: readonly string[],
   since: string,
-): { versions: EventVersion[]; refusals: string[] } {
+): Promise<{ versions: EventVersion[]; refusals: string[] }> {
   const versions = [...frozen];
   const gone = new Set(
     [...frozen.map(({ name }) => name), ...raised].filter((name) => !kinds.some((kind) => kind.name === name)),
@@ -86,7 +86,7 @@ export function extendCatalogue(
     const [{ name }, schema, latest] = [kind, jsonSchemaOf(kind), latestOf(frozen, kind.name)];
     if (isDeepStrictEqual(schema, latest?.schema)) continue;
     if (latest === undefined || raised.includes(name)) {
-      versions.push({ name, version: (latest?.version ?? 0) + 1, since, schema, golden: goldenOf(kind) });
+      versions.push({ name, version: (latest?.version ?? 0) + 1, since, schema, golden: await goldenOf(kind) });
     } else {
       refusals.push(
         `the event ${name} differs from its version ${latest.version}: run \`npm run freeze -- --new-version ${name}\``,

@@ -13,7 +13,7 @@ import { goClientOf, goFile, goStampOf } from './go-client.ts';
 
 const { values } = parseArgs({ options: { 'new-version': { type: 'string', multiple: true, default: [] } } });
 const since = execFileSync('git', ['rev-parse', '--short=8', 'HEAD'], { cwd: repositoryRoot, encoding: 'utf8' }).trim();
-const { files, refusals } = updatedFiles({ raised: values['new-version'], since });
+const { files, refusals } = await updatedFiles({ raised: values['new-version'], since });
 
 /** Go is needed only if the node's description has changed. */
 function updateGoClient(): void {

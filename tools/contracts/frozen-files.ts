@@ -12,12 +12,16 @@ import {
 import { pythonClientOf, pythonFile } from './python-client.ts';
 
 /** `raised` are the events that may get a new version. With any refusal there are no files. */
-export function updatedFiles({ raised = [] as readonly string[], since = '', descriptions = currentDescriptions() }): {
+export async function updatedFiles({
+  raised = [] as readonly string[],
+  since = '',
+  descriptions = currentDescriptions(),
+}): Promise<{
   files: Record<string, string>;
   refusals: string[];
-} {
+}> {
   const kinds = currentKinds();
-  const { versions, refusals } = extendCatalogue(frozenVersions(), kinds, raised, since);
+  const { versions, refusals } = await extendCatalogue(frozenVersions(), kinds, raised, since);
   for (const [file, current] of Object.entries(descriptions)) {
     refusals.push(...breakingChanges(frozenIn(file), current));
   }

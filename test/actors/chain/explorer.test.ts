@@ -77,7 +77,7 @@ test('an event counts once, in the order of blocks, and a wide amount keeps its 
   expect([page.facts[0], page.tables[1]!.rows.length]).toEqual([['balance', '18,446,744,073,709,551,616'], 2]);
 });
 
-test('every page is made from observations with any fields, and has a cell for each column', () => {
+test('every page is made from observations with any fields, and has a cell for each column', async () => {
   const kinds = [
     'epoch-entered',
     'view-entered',
@@ -111,7 +111,7 @@ test('every page is made from observations with any fields, and has a cell for e
     fc.constantFrom(...kinds),
     fc.dictionary(fc.constantFrom(...fields), value, { size: 'max', maxKeys: 13 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(seen, { maxLength: 40, size: 'max' }), (all) => {
       const reader = readerOf(all);
       const paths = [...chainView.menu.map(({ page }) => page), 'view/0/0', 'epoch/0', 'account/a'];

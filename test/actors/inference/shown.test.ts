@@ -133,7 +133,7 @@ it('reports a misconfigured server, and the client, the whole reason and the las
   ]);
 });
 
-it('makes a valid map and printable tables of any observations', () => {
+it('makes a valid map and printable tables of any observations', async () => {
   const value = fc.oneof(
     fc.constantFrom('a', first, null, true),
     fc.nat(9),
@@ -159,7 +159,7 @@ it('makes a valid map and printable tables of any observations', () => {
     ...Object.fromEntries(fields.map((name) => [name, value])),
   });
   const kind = fc.constantFrom(...Object.keys(inferenceRecords), ...story.map((told) => told[2]));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.constant(8), fc.constantFrom(client, first), kind, data)), (more) => {
       const {
         replay: { map },

@@ -23,9 +23,9 @@ const uplinks = (workers: number, bandwidthBitsPerSecond: number) =>
     link: { bandwidthBitsPerSecond },
   }) as const;
 
-it('chaos of any seed violates nothing, and every round closes', () => {
+it('chaos of any seed violates nothing, and every round closes', async () => {
   const [rules, strategies] = [fc.constantFrom('mean', 'centered-clipping'), fc.constantFrom('fedavg', 'scaffold')];
-  fc.assert(
+  await fc.assert(
     fc.property(anySeed, anyMethod, rules, strategies, (seed, compression, aggregate, strategy) => {
       const training = { rounds: chaosRounds, quorum: '50%', compression, aggregate, strategy };
       expect(shortcomingsOf(runChaos(seed, { sections: { training } }))).toEqual([]);
@@ -34,8 +34,8 @@ it('chaos of any seed violates nothing, and every round closes', () => {
   );
 });
 
-it('on uplinks of 16 to 256 kbit/s each update travels once, and no worker is suspected or left out', () => {
-  fc.assert(
+it('on uplinks of 16 to 256 kbit/s each update travels once, and no worker is suspected or left out', async () => {
+  await fc.assert(
     fc.property(anySeed, fc.integer({ min: 16_000, max: 256_000 }), (seed, bandwidth) => {
       const training = { compression: 'int8', dimensions: 30_000, rounds: 3, quorum: '100%' };
       const run = expectPassing({

@@ -19,7 +19,7 @@ expect: [{ sometimes: worker-device-changed }, { eventually: training finished }
 
 it('every leader spares the workers that are low or hot, and all members learn the same selection', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat(), fc.constantFrom('random', 'oort'), async (seed, by) => {
+    fc.property(fc.nat(), fc.constantFrom('random', 'oort'), async (seed, by) => {
       const set = { 'training.selection.by': by };
       const { verdict, observations } = await runScenario(fleet, { seed, set, records: ['workers-selected'] });
       const draws = new Set(observations.map(({ data }) => `${data['round']} ${data['draw']}`));

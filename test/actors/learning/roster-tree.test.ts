@@ -44,14 +44,14 @@ it('every version of a tree of three levels holds what a roster of the same rows
 const rowsUpTo = (count: number): Row[] =>
   Array.from({ length: count }, (_, index) => ({ node: makeNodeId('worker', index), turn: 0 }));
 
-it('a tree has the rows of a plain table, after any changes', () => {
+it('a tree has the rows of a plain table, after any changes', async () => {
   const isMarked = ({ turn }: Row): boolean => turn === 1;
   const hasMarked = treeSearch(isMarked);
   const updateMarked = treeUpdate(isMarked);
   const changes = fc.array(fc.tuple(fc.constantFrom('put', 'remove', 'update'), fc.nat(220), fc.nat(140)), {
     maxLength: 8,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(200), changes, (count, drawn) => {
       let tree = makeRosterTree(rowsUpTo(count).toReversed());
       const expected = new Map(rowsUpTo(count).map((row) => [row.node, row]));

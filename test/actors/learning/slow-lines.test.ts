@@ -15,7 +15,7 @@ const rounds = 4;
 const patient = { rounds, roundTimeout: 'off', joinTimeout: 'off' };
 
 describe('over lines of any width', () => {
-  it('each model and each update travels once, and the training takes the time of its bytes', () => {
+  it('each model and each update travels once, and the training takes the time of its bytes', async () => {
     const line = fc.record({
       seed: fc.integer({ min: 1, max: 1_000_000 }),
       dimensions: fc.integer({ min: 5_000, max: 30_000 }),
@@ -24,7 +24,7 @@ describe('over lines of any width', () => {
       loss: fc.constantFrom(0, 0.02),
       worker: fc.integer({ min: 2, max: 5 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(line, ({ seed, dimensions, transfer, loss, worker }) => {
         const modelBytes = 4 * dimensions;
         const network = { ...wideArea.network, loss, bandwidthBitsPerSecond: (8 * modelBytes) / transfer };

@@ -16,7 +16,7 @@ const planted = (name: string): string => `roles={ mix: ../test/actors/mixnet/pl
 describe('a mixnet', () => {
   it('keeps its invariants under chaos', async () => {
     await fc.assert(
-      fc.asyncProperty(seeds, async (seed) => {
+      fc.property(seeds, async (seed) => {
         const { verdict, of } = await mixnetRun(chaos, seed, ['limits.virtualTime=25s', anyAnswer]);
         expect(
           verdict.findings.filter((finding) => finding.class !== 'vacuous' && finding.class !== 'stalled'),

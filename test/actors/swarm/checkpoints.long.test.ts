@@ -58,7 +58,7 @@ function expectGoingOn(run: ScenarioRun, honest: number): void {
 describe('a swarm', () => {
   it('goes on after a power cut in which any third lose their disks', async () => {
     await fc.assert(
-      fc.asyncProperty(thirds, async ({ peers, seed, third }) => {
+      fc.property(thirds, async ({ peers, seed, third }) => {
         expectGoingOn(await train(peers, seed, { faults: [wiping(third), powerCut] }), peers);
       }),
       { numRuns: 12 },
@@ -67,7 +67,7 @@ describe('a swarm', () => {
 
   it('goes on after a power cut although any third give false shares', async () => {
     await fc.assert(
-      fc.asyncProperty(thirds, async ({ peers, seed, third }) => {
+      fc.property(thirds, async ({ peers, seed, third }) => {
         const swarm = outnumbering(third.length);
         const run = await train(peers, seed, {
           swarm,
@@ -113,7 +113,7 @@ describe('a swarm', () => {
 
   it('gives a newcomer the state while it trains, and then a share to hold', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(), async (seed) => {
+      fc.property(fc.nat(), async (seed) => {
         const newcomer = 'swarm-peer-05';
         const faults = [{ id: 'late', at: '6ms', powerOff: { ids: [newcomer] }, restart: '10s' }];
         const run = await train(6, seed, { faults, swarm: { model: 'bowl', rounds: 60 } });

@@ -20,7 +20,7 @@ const settings = policies.flatMap((policy) => [
 test.each(settings)('a tunnel with %j keeps its promises under chaos', async (setting) => {
   const drawn = [fc.integer({ min: 1, max: 1_000_000 }), fc.constantFrom('1.1', '1.2', 'eight-types')] as const;
   await fc.assert(
-    fc.asyncProperty(...drawn, async (seed, profile) => {
+    fc.property(...drawn, async (seed, profile) => {
       const { findings } = await runScenario(pathOf('../../../scenarios/tunnels-chaos.yaml'), {
         seed,
         set: { ...setting, 'tunnels.profile': profile },

@@ -58,7 +58,7 @@ describe('from when on it was certain', () => {
       moments: fc.integer({ min: 1, max: 24 }),
     });
     await fc.assert(
-      fc.asyncProperty(courses, async ({ count, at, moments }) => {
+      fc.property(courses, async ({ count, at, moments }) => {
         const path = pathOf(count);
         const event = at % count;
         const { request, asked } = certainAfterEvent(path, event, moments);

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { sliceOf } from '../../../src/analysis/hunt/slice.ts';
 
 describe('slices', () => {
-  it('cover every seed once, in order and nearly equal parts', () => {
-    fc.assert(
+  it('cover every seed once, in order and nearly equal parts', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 60 }), fc.nat(200), (count, more) => {
         const seeds = Array.from({ length: count + more }, (_, seed) => seed);
         const slices = Array.from(

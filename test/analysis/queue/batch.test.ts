@@ -21,9 +21,9 @@ describe('a batch', () => {
     expect(new Set([id, ...others.map(batchId)]).size).toBe(others.length + 1);
   });
 
-  it('holds each seed once, in its order', () => {
+  it('holds each seed once, in its order', async () => {
     const anySeeds = fc.uniqueArray(fc.nat(10_000), { maxLength: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(anySeeds, fc.integer({ min: 1, max: 50 }), (seeds, seedsPerBatch) => {
         const batches = batchesOf(work, seeds, { repeats: false, seedsPerBatch });
         expect(batches.flatMap((one) => one.seeds)).toEqual(seeds);
@@ -54,8 +54,8 @@ describe('a batch', () => {
     expect((decoded as string).length).toBeLessThan(250);
   });
 
-  it('is never made of anything else, and nothing makes it throw', () => {
-    fc.assert(
+  it('is never made of anything else, and nothing makes it throw', async () => {
+    await fc.assert(
       fc.property(fc.anything(), (data) => {
         expect(typeof decodeBatch(data)).toBe('string');
       }),

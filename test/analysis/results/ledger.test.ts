@@ -154,12 +154,12 @@ describe('what is no ledger', () => {
   });
 });
 
-it('an entry survives its row', () => {
+it('an entry survives its row', async () => {
   const name = fc.string({ minLength: 1 }).filter((text) => text !== '__proto__');
   const figures = fc.dictionary(name, fc.option(fc.double({ noNaN: true, noDefaultInfinity: true })), {
     noNullPrototype: true,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(figures, fc.nat(), fc.string(), (measures, seed, message) => {
       const given = { ...entry, seed, measures, findings: [{ class: 'fail' as const, property: 'p', message }] };
       const back = entryOfRow(rowOfEntry(given));

@@ -25,9 +25,9 @@ describe("Student's t", () => {
     expect(estimateOf([])).toEqual({ n: 0, mean: null, low: null, high: null, min: null, max: null });
   });
 
-  it('moves and stretches with its values', () => {
+  it('moves and stretches with its values', async () => {
     const values = fc.array(fc.integer({ min: -1_000, max: 1_000 }), { minLength: 2, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.integer({ min: -500, max: 500 }), (given, shift) => {
         const [plain, moved] = [estimateOf(given), estimateOf(given.map((value) => 2 * value + shift))];
         for (const end of ['mean', 'low', 'high', 'min', 'max'] as const) {
@@ -60,9 +60,9 @@ describe('the interval of a mean of shares', () => {
     expect(scaled.low).toBeCloseTo(5 + 10 * low, 4);
   });
 
-  it("stays within its bounds and holds the mean; one bound alone cuts Student's interval", () => {
+  it("stays within its bounds and holds the mean; one bound alone cuts Student's interval", async () => {
     const values = fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { minLength: 2, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(values, (given) => {
         const { low, mean, high } = estimateOf(given, share);
         expect(low! >= -1e-12 && low! <= mean! + 1e-9 && mean! <= high! + 1e-9 && high! <= 1 + 1e-12).toBe(true);
@@ -99,8 +99,8 @@ describe("Wilson's interval", () => {
     expect(estimate.high).toBeCloseTo(high, 4);
   });
 
-  it('stays between 0 and 1, and holds the share', () => {
-    fc.assert(
+  it('stays between 0 and 1, and holds the share', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(0, 1), { minLength: 1, maxLength: 40 }), (values) => {
         const { low, mean, high } = estimateOfShare(values);
         expect(low).toBeGreaterThanOrEqual(0);

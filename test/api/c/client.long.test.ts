@@ -26,8 +26,8 @@ beforeAll(() => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const sample = <Drawn>(arbitrary: fc.Arbitrary<Drawn>, numRuns: number): Drawn[] =>
-  fc.sample(arbitrary, { numRuns, seed: randomInt(2 ** 31) });
+const sample = async <Drawn>(arbitrary: fc.Arbitrary<Drawn>, numRuns: number): Promise<Drawn[]> =>
+  await fc.sample(arbitrary, { numRuns, seed: randomInt(2 ** 31) });
 
 describe.skipIf(!hasCompilers)('the header (needs a C compiler)', () => {
   const declarations = [...header.matchAll(/\/\*\*\n(.*?) \*\/\n(.*?[;{])/gsu)].map(([, comment, code]) => ({
@@ -62,8 +62,8 @@ describe.skipIf(!hasCompilers)('the header (needs a C compiler)', () => {
 describe.skipIf(!hasCompilers)('JSON (needs a C compiler)', () => {
   const isWhole = (json: string): boolean => !/\\ud[89a-f]/iu.test(json);
 
-  test('is read as JSON.parse reads it, and written so that JSON.parse gives it back', () => {
-    const texts = sample(anyValue, 500).map(valueToJson);
+  test('is read as JSON.parse reads it, and written so that JSON.parse gives it back', async () => {
+    const texts = (await sample(anyValue, 500)).map(valueToJson);
     const spaced = texts.map((text) => JSON.stringify(JSON.parse(text), null, '\t \r'));
     const escaped = texts.map((text) =>
       text.replaceAll(/[\u007F-\uFFFF]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
@@ -76,16 +76,19 @@ describe.skipIf(!hasCompilers)('JSON (needs a C compiler)', () => {
     }
   });
 
-  test('has texts and whole numbers as JSON.stringify writes them', () => {
+  test('has texts and whole numbers as JSON.stringify writes them', async () => {
     const ascii = String.fromCodePoint(...Array.from({ length: 128 }, (_, code) => code));
-    const drawn = sample(fc.oneof(fc.string({ unit: 'binary' }), fc.integer({ min: -1e15 + 1, max: 1e15 - 1 })), 300);
+    const drawn = await sample(
+      fc.oneof(fc.string({ unit: 'binary' }), fc.integer({ min: -1e15 + 1, max: 1e15 - 1 })),
+      300,
+    );
     const texts = [ascii, '","to":"another', 2 ** 53 - 1, ...drawn].map((value) => JSON.stringify(value));
     expect(driver.convert(texts).map(({ rebuilt }) => rebuilt)).toEqual(texts);
   });
 
-  test('is refused exactly where the node refuses it, after a cut or a changed character', () => {
+  test('is refused exactly where the node refuses it, after a cut or a changed character', async () => {
     const signs = [...'{}[]",:\\-+.eE01u$ \n\0tn', ''];
-    const changed = sample(anyValue, 1_000).flatMap((value) => {
+    const changed = (await sample(anyValue, 1_000)).flatMap((value) => {
       const characters = [...valueToJson(value)];
       const at = randomInt(characters.length);
       return [characters.slice(0, at), characters.with(at, signs[randomInt(signs.length)]!)].map((one) => one.join(''));
@@ -99,9 +102,11 @@ describe.skipIf(!hasCompilers)('JSON (needs a C compiler)', () => {
     );
   });
 
-  test('must be UTF-8, and has no half of a surrogate pair', () => {
+  test('must be UTF-8, and has no half of a surrogate pair', async () => {
     const byte = fc.constantFrom(0x41, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0, 0xc2, 0xe0, 0xed, 0xf0, 0xf4, 0xf5);
-    const drawn = sample(fc.array(byte, { maxLength: 4 }), 3_000).map((bytes) => Buffer.from([34, ...bytes, 34]));
+    const drawn = (await sample(fc.array(byte, { maxLength: 4 }), 3_000)).map((bytes) =>
+      Buffer.from([34, ...bytes, 34]),
+    );
     expect(driver.convert(drawn).map(({ value }) => value)).toEqual(
       drawn.map((json) => (json.toString().includes('\uFFFD') ? undefined : JSON.parse(json.toString()))),
     );

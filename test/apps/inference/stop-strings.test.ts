@@ -13,8 +13,8 @@ function cut(whole: string, stops: readonly string[]): string {
   return whole;
 }
 
-it('sends the text before the first stop string in whole characters, however the text is divided', () => {
-  fc.assert(
+it('sends the text before the first stop string in whole characters, however the text is divided', async () => {
+  await fc.assert(
     fc.property(fc.array(text(0)), fc.array(text(1), { maxLength: 4 }), (pieces, stops) => {
       const cutter = new StopStrings(stops);
       const sent = [...pieces.map((piece) => cutter.push(piece)), cutter.end()];

@@ -7,6 +7,7 @@ import { attackedRoundsOf } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { forgeryKinds } from '../../../src/actors/learning/adversaries/forgery-kinds.ts';
 import { aggregationRuleNames } from '../../../src/ml/rules/aggregation-rule.ts';
+import { checkProperty } from '../../../src/testing/check-property.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const isRobust = (rule, rounds = attackedRoundsOf({ attacks: builtInAttacks })) =>
@@ -29,8 +30,8 @@ test('the property test of the manual fails for its flawed rule, and passes for 
   await expect(check({ fc, builtInAttacks, makeRule, playRound, attackedRoundsOf })).resolves.toBeUndefined();
 });
 
-test.each(['median', 'multi-krum'])('%s is robust', (aggregate) => {
-  expect(fc.check(isRobust(makeRule({ aggregate })), { numRuns: 20 }).counterexample).toBeNull();
+test.each(['median', 'multi-krum'])('%s is robust', async (aggregate) => {
+  expect((await checkProperty(isRobust(makeRule({ aggregate })), { numRuns: 20 })).counterexample).toBeNull();
 });
 
 test.each([
@@ -41,8 +42,8 @@ test.each([
     'a trim of too few',
     (updates, { byzantine }) => makeRule({ aggregate: 'trimmed-mean' })(updates, { byzantine: byzantine - 1 }),
   ],
-])('%s is not robust', (_, rule) => {
-  expect(fc.check(isRobust(rule), { numRuns: 1_000, endOnFailure: true })).toMatchObject({
+])('%s is not robust', async (_, rule) => {
+  expect(await checkProperty(isRobust(rule), { numRuns: 1_000, endOnFailure: true })).toMatchObject({
     failed: true,
     errorInstance: { message: expect.stringContaining('returning false') },
   });
@@ -62,11 +63,14 @@ test('a round has its attackers at their position, and kappa is the error over t
   expect(playRound((_, { options }) => [options.value], round, { value: 5 }).kappa).toBe(9);
 });
 
-test('an own attack is drawn, clamped and checked', () => {
-  const play = (attack) =>
-    playRound(median, fc.sample(attackedRoundsOf({ dimensions: 1, attacks: fc.constant(attack) }), 1)[0]);
-  expect(play(() => [1e6]).updates.filter(([value]) => value > 63 && value < 64)).toHaveLength(3);
-  expect(() => play(() => [1, 2])).toThrow('returned 2 values');
+test('an own attack is drawn, clamped and checked', async () => {
+  const play = async (attack) =>
+    playRound(
+      median,
+      (await fc.sample(attackedRoundsOf({ dimensions: 1, attacks: fc.constant(attack) }), { numRuns: 1 }))[0],
+    );
+  expect((await play(() => [1e6])).updates.filter(([value]) => value > 63 && value < 64)).toHaveLength(3);
+  await expect(async () => await play(() => [1, 2])).rejects.toThrow('returned 2 values');
 });
 
 test.each(aggregationRuleNames)('the function %s keeps what all agree on', (aggregate) => {

@@ -106,9 +106,9 @@ it('a changed beacon opens nothing', () => {
 /** Removes one item, if there is any. */
 const drawnFrom = <Item>(list: Item[], pick: number): Item[] => list.splice(pick % (list.length || 1), 1);
 
-it('comes up after any losses, repeats and restarts, and then no recorded datagram disturbs it', () => {
+it('comes up after any losses, repeats and restarts, and then no recorded datagram disturbs it', async () => {
   const step = fc.tuple(fc.constantFrom('tick', 'deliver', 'deliver', 'lose', 'repeat', 'restart', 'close'), fc.nat());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { size: 'medium' }), (steps) => {
       const pair = new Pair();
       for (const [what, pick] of steps) {

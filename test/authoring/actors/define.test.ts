@@ -55,8 +55,8 @@ const byXstate = roleOf(
 );
 
 describe('act', () => {
-  it('does what assign and emit of xstate do', () => {
-    fc.assert(
+  it('does what assign and emit of xstate do', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: -3, max: 9 }), { maxLength: 12 }), (numbers) => {
         let [one, other] = [startedSnapshot(byAct), startedSnapshot(byXstate)];
         for (const number of numbers) {

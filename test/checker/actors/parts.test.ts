@@ -7,8 +7,8 @@ import { ListTable, PartTable, fitted } from '../../../src/checker/actors/parts.
 describe('a memory of pairs', () => {
   const word = fc.oneof(fc.nat(20), fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }));
 
-  it('works something out once a pair, and never takes one pair for another', () => {
-    fc.assert(
+  it('works something out once a pair, and never takes one pair for another', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(word, word), { maxLength: 300 }), (pairs) => {
         const memory = new PairMemory<string>();
         const worked: string[] = [];

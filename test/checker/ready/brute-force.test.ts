@@ -28,19 +28,19 @@ function histories(
     ]);
 }
 
-function compare(
+async function compare(
   kind: Kind,
   options: object,
   drawn: fc.Arbitrary<TimedCall[]>,
   isSound: (calls: TimedCall[]) => boolean,
-): number {
+): Promise<number> {
   const answers = new Set<boolean>();
   const property = fc.property(drawn, fc.nat(14), (calls, restoredAfter) => {
     const sound = isSound(calls);
     answers.add(sound);
     expect(judge(kind, calls, options, restoredAfter)).toMatch(sound ? /^(?:pass|vacuous)/u : /^fail/u);
   });
-  fc.assert(property, { numRuns: runs });
+  await fc.assert(property, { numRuns: runs });
   return answers.size;
 }
 
@@ -71,7 +71,7 @@ test.each([
   ['set', {}, (read: TimedCall) => read.from > settledAt],
   ['set', { staleReads: false }, () => true],
   ['set session', {}, ({ client = 'c1' }: TimedCall, write: TimedCall) => client === write.client],
-] as const)('%s with %j', (kind, options, isPromised) => {
+] as const)('%s with %j', async (kind, options, isPromised) => {
   const lists = fc.subarray([1, 2]);
   const isExplained = (read: TimedCall, calls: TimedCall[], item: number): boolean =>
     viewsOf(
@@ -83,10 +83,12 @@ test.each([
       .some((order) => (order.at(-1)?.name === 'add') === (read.result as number[]).includes(item));
   const isSound = (calls: TimedCall[]): boolean =>
     readsIn(calls).every((read) => isExplained(read, calls, 1) && isExplained(read, calls, 2));
-  expect(compare(kind, options, histories(['add', 'add', 'remove', 'read'], lists, finalRead(lists)), isSound)).toBe(2);
+  expect(
+    await compare(kind, options, histories(['add', 'add', 'remove', 'read'], lists, finalRead(lists)), isSound),
+  ).toBe(2);
 });
 
-test.each([true, false])('counter with staleReads: %s', (staleReads) => {
+test.each([true, false])('counter with staleReads: %s', async (staleReads) => {
   const totals = fc.integer({ min: -1, max: 3 });
   const isSound = (calls: TimedCall[]): boolean =>
     readsIn(calls).every((read) => {
@@ -97,10 +99,10 @@ test.each([true, false])('counter with staleReads: %s', (staleReads) => {
       return read.from > settledAt ? sums.includes(total) : Math.min(...sums) <= total && total <= Math.max(...sums);
     });
   const drawn = histories(['add', 'add', 'subtract', 'read'], totals, finalRead(totals));
-  expect(compare('counter', { staleReads }, drawn, isSound)).toBe(2);
+  expect(await compare('counter', { staleReads }, drawn, isSound)).toBe(2);
 });
 
-test('read-your-writes of a register', () => {
+test('read-your-writes of a register', async () => {
   const values = fc.constantFrom(null, 1, 2);
   const isSound = (calls: TimedCall[]): boolean =>
     readsIn(calls).every((read) => {
@@ -109,10 +111,10 @@ test('read-your-writes of a register', () => {
       return lasts.some((last) => last === undefined || (last.name === 'put' ? last.value : null) === read.result);
     });
   const drawn = histories(['put', 'put', 'delete', 'read'], values, finalRead(values));
-  expect(compare('store session', {}, drawn, isSound)).toBe(2);
+  expect(await compare('store session', {}, drawn, isSound)).toBe(2);
 });
 
-test('queue', () => {
+test('queue', async () => {
   /** Tries every way to give each dequeue an enqueue of its own. */
   const canMatch = ([pop, ...pops]: TimedCall[], pushes: TimedCall[]): boolean => {
     if (pop === undefined) return !pushes.some(isAnswered);
@@ -132,10 +134,10 @@ test('queue', () => {
     .array(fc.constantFrom(1, 2), { maxLength: 3 })
     .map((items) => [...items, null].map((result) => ({ name: 'pop', result })));
   const drawn = histories(['push', 'push', 'pop'], fc.constantFrom(null, 1, 2), drains);
-  expect(compare('queue', {}, drawn, (calls) => canMatch(named(calls, 'pop'), named(calls, 'push')))).toBe(2);
+  expect(await compare('queue', {}, drawn, (calls) => canMatch(named(calls, 'pop'), named(calls, 'push')))).toBe(2);
 });
 
-test('three replicas with Lamport clocks raise no alarm, although an earlier write may win', () => {
+test('three replicas with Lamport clocks raise no alarm, although an earlier write may win', async () => {
   type Stamp = { readonly time: number; readonly isPresent: boolean };
   const later = (a: Stamp, b: Stamp): Stamp => (a.time > b.time ? a : b);
   const steps = fc.array(fc.tuple(fc.constantFrom('add', 'remove', 'read', 'merge'), fc.nat(2)), { minLength: 6 });
@@ -155,5 +157,5 @@ test('three replicas with Lamport clocks raise no alarm, although an earlier wri
     expect(judge('set', history)).toMatch(/^(?:pass|vacuous)/u);
     expect(judge('set session', history, { sticky: true })).toMatch(/^(?:pass|vacuous)/u);
   });
-  fc.assert(property, { numRuns: runs });
+  await fc.assert(property, { numRuns: runs });
 });

@@ -23,7 +23,7 @@ const change = fc.tuple(fc.constantFrom(...'abcdefgh'), fc.option(fc.nat(), { fr
 
 describe.each(Object.entries(worlds))('%s', (_, world) => {
   test('saves are answered in order, and leave what they leave in a Map', async () => {
-    const saves = fc.sample(fc.array(change, { maxLength: 4 }), 50);
+    const saves = await fc.sample(fc.array(change, { maxLength: 4 }), { numRuns: 50 });
     const { data, answers } = await keptIn(world, (node) => {
       for (const changes of saves) node.save(changes.map(([key, value]) => [`data/${key}`, value]));
     });

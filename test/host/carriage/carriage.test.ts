@@ -33,8 +33,8 @@ const sending = fc.record({
   reloads: fc.boolean(),
 });
 
-test('in any weather, parcels arrive once, whole and in order, also across checkpoints', () => {
-  fc.assert(
+test('in any weather, parcels arrive once, whole and in order, also across checkpoints', async () => {
+  await fc.assert(
     fc.property(fc.array(sending, { maxLength: 20, size: 'max' }), fc.nat(), (parcels, seed) => {
       const rig = new Rig();
       rig.weather = storm(seed);
@@ -61,10 +61,10 @@ test('in any weather, parcels arrive once, whole and in order, also across check
   );
 });
 
-test('each blob arrives under its own name, in any order of fields, and although the sender lacks others', () => {
+test('each blob arrives under its own name, in any order of fields, and although the sender lacks others', async () => {
   const field = fc.tuple(fc.constantFrom('weights', 'bias', 'state', 'a', 'z'), fc.nat(11));
   const message = fc.record({ fields: fc.array(field, { maxLength: 4 }), holds: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(message, { minLength: 40, maxLength: 40 }), (messages) => {
       const rig = new Rig();
       const wanted = messages.map(({ fields, holds }) => {
@@ -79,9 +79,9 @@ test('each blob arrives under its own name, in any order of fields, and although
   );
 });
 
-test('across crashes, aborts and replays of all earlier pieces, nothing arrives twice or out of order', () => {
+test('across crashes, aborts and replays of all earlier pieces, nothing arrives twice or out of order', async () => {
   const step = fc.tuple(fc.constantFrom('send', 'send', 'send', 'drop', 'abort', 'replay'), fc.constantFrom(...ends));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), fc.nat(), (steps, seed) => {
       const rig = new Rig();
       rig.weather = storm(seed);

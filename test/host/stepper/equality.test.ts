@@ -66,9 +66,9 @@ function compareSteps(machine: AnyStateMachine, events: readonly number[], input
   }
 }
 
-test('the compiled stepper takes the steps of the reference: states, contexts, commands, transitions and errors', () => {
+test('the compiled stepper takes the steps of the reference: states, contexts, commands, transitions and errors', async () => {
   const events = fc.array(fc.nat(40), { minLength: 12, maxLength: 24 });
-  fc.assert(
+  await fc.assert(
     fc.property(chartShape, events, fc.nat(5), (shape, numbers, beginning) => {
       const machine = chartOf(shape);
       (machine.options as { maxIterations: number }).maxIterations = microstepsMax;

@@ -4,8 +4,8 @@ import { intern, NameTable } from '../../../src/kernel/collections/name-table.ts
 
 const names = ['', 'a', 'b', 'ab', '7', '__proto__', 'xstate.after'];
 
-test('a table of names answers as a Map does', () => {
-  fc.assert(
+test('a table of names answers as a Map does', async () => {
+  await fc.assert(
     fc.property(fc.shuffledSubarray(names), (added) => {
       const [table, map] = [new NameTable<number>(), new Map<string, number>()];
       for (const [index, name] of added.entries()) {

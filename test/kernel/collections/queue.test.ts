@@ -36,17 +36,17 @@ function filled(entries: readonly Entry[]): EventQueue<number> {
 }
 
 describe('the event queue', () => {
-  it('gives events by time, draw, identity and order of arrival', () => {
-    fc.assert(
+  it('gives events by time, draw, identity and order of arrival', async () => {
+    await fc.assert(
       fc.property(fc.array(entry, { maxLength: 200 }), (entries) => {
         expect(drain(filled(entries))).toEqual(expectedOrder(entries));
       }),
     );
   });
 
-  it('keeps that order when events are pushed, popped, and taken out before their time', () => {
+  it('keeps that order when events are pushed, popped, and taken out before their time', async () => {
     const anyOperation = fc.oneof(entry, fc.constant('pop' as const), fc.nat(20));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyOperation, { maxLength: 200 }), (operations) => {
         const queue = newQueue();
         let waiting: { each: Entry; order: number; slot: number }[] = [];
@@ -68,8 +68,8 @@ describe('the event queue', () => {
     );
   });
 
-  it('goes on from a checkpoint as before', () => {
-    fc.assert(
+  it('goes on from a checkpoint as before', async () => {
+    await fc.assert(
       fc.property(
         fc.array(entry, { maxLength: 60 }),
         fc.array(entry, { maxLength: 20 }),

@@ -39,11 +39,11 @@ function trainedOn(sample: ValueMap) {
   };
 }
 
-test('a generated encoder writes any values under its keys as a general one does, also across the end of a chunk', () => {
+test('a generated encoder writes any values under its keys as a general one does, also across the end of a chunk', async () => {
   const pairs = fc
     .uniqueArray(name, { maxLength: 40, size: 'max' })
     .chain((keys) => fc.tuple(mapWith(keys), mapWith(keys)));
-  fc.assert(
+  await fc.assert(
     fc.property(pairs, fc.integer({ min: 29_000, max: 32_800 }), ([sample, other], before) => {
       const encode = trainedOn(sample);
       for (const map of [sample, other]) {
@@ -91,12 +91,12 @@ test('ever new shapes get a bounded number of encoders', () => {
   expect(maps.filter((map) => encoders.put(writer, 0, map, 1) >= 0)).toHaveLength(1_024);
 });
 
-test('a merger gives what two spreads give, before and after its code is generated', () => {
+test('a merger gives what two spreads give, before and after its code is generated', async () => {
   const record = fc.dictionary(
     fc.constantFrom('a', 'b', 'c', ...oddKeys),
     fc.constantFrom<unknown>(1, 'x', null, undefined, {}),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(record, record, record, (before, usual, other) => {
       const merger = new Merger();
       for (const changes of [...Array.from({ length: usesBeforeGeneration }, () => usual), other]) {

@@ -5,9 +5,9 @@ import { compareBytes, concatBytes, equalBytes, fromHex, toHex } from '../../../
 const anyBytes = fc.uint8Array({ maxLength: 20 });
 
 describe('hexadecimal', () => {
-  it('is written in lower case and reads back', () => {
+  it('is written in lower case and reads back', async () => {
     expect(toHex(Uint8Array.of(0, 0x0f, 0xa0, 0xff))).toBe('000fa0ff');
-    fc.assert(
+    await fc.assert(
       fc.property(anyBytes, (bytes) => {
         expect(fromHex(toHex(bytes))).toEqual(bytes);
       }),
@@ -20,8 +20,8 @@ describe('hexadecimal', () => {
 });
 
 describe('bytes', () => {
-  it('order by the first that differs, then by length, as Buffer.compare does', () => {
-    fc.assert(
+  it('order by the first that differs, then by length, as Buffer.compare does', async () => {
+    await fc.assert(
       fc.property(anyBytes, anyBytes, (a, b) => {
         expect(Math.sign(compareBytes(a, b))).toBe(Buffer.compare(a, b));
         expect(equalBytes(a, b)).toBe(Buffer.compare(a, b) === 0);
@@ -31,8 +31,8 @@ describe('bytes', () => {
     expect(equalBytes(Uint8Array.of(1), Uint8Array.of(1, 0))).toBe(false);
   });
 
-  it('are joined in order into bytes of their own', () => {
-    fc.assert(
+  it('are joined in order into bytes of their own', async () => {
+    await fc.assert(
       fc.property(fc.array(anyBytes), (parts) => {
         expect(toHex(concatBytes(...parts))).toBe(parts.map(toHex).join(''));
       }),

@@ -26,16 +26,16 @@ const { value: plainValue } = fc.letrec<{ value: Value }>((tie) => ({
   ),
 }));
 
-test('the bytes are those of a general encoder', () => {
-  fc.assert(
+test('the bytes are those of a general encoder', async () => {
+  await fc.assert(
     fc.property(plainValue, (value) => {
       expect([...new CanonicalWriter().begin().value(value).take()]).toEqual([...library.encode(value)]);
     }),
   );
 });
 
-test('what was taken stays as it is, whatever is written behind it', () => {
-  fc.assert(
+test('what was taken stays as it is, whatever is written behind it', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(plainValue, plainValue), { maxLength: 60 }), (values) => {
       const writer = new CanonicalWriter();
       const taken = values.map(([kept, passing]) => {

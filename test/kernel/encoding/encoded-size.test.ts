@@ -21,7 +21,7 @@ const { value } = fc.letrec<{ value: Value }>((tie) => ({
   ),
 }));
 
-test('is the length of the canonical bytes', () => {
-  const drawn = fc.sample(value, 100);
+test('is the length of the canonical bytes', async () => {
+  const drawn = await fc.sample(value, { numRuns: 100 });
   for (const given of [...edges, ...drawn]) expect(encodedSize(given)).toBe(encode(given).length);
 });

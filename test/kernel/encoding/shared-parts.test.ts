@@ -22,10 +22,10 @@ function fileOf(values: readonly Value[]) {
   return { file, bytesOf };
 }
 
-it('every value comes back, and its repetition takes little room', () => {
+it('every value comes back, and its repetition takes little room', async () => {
   const item = fc.oneof(fc.constantFrom<Value>(...parts), fc.double(), fc.string(), fc.integer());
   const value = fc.oneof(item, fc.array(fc.record({ item }), { maxLength: 4 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { maxLength: 4 }), (once) => {
       const twice = [...once, ...once];
       const { file, bytesOf } = fileOf(twice);

@@ -85,8 +85,8 @@ it('under pressure refuses strangers and jobs for 30 s, and still lists a floode
   expect(gate.admit(stranger, 0)).toMatchObject({ reason: 'greylisted' });
 });
 
-it('never serves more than burst and rate allow, nor lets a request wait longer than the limit', () => {
-  fc.assert(
+it('never serves more than burst and rate allow, nor lets a request wait longer than the limit', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(100), { minLength: 30, maxLength: 120 }), fc.nat(1_000), (gaps, waitMs) => {
       const [gate, servedAt] = [new AdmissionGate({ ...publishedLimits, waitMs, offences: null }), new Array<number>()];
       let nowMs = 0;
@@ -105,8 +105,8 @@ it('never serves more than burst and rate allow, nor lets a request wait longer 
   );
 });
 
-it('stays bounded under any number of addresses, and keeps regular callers and bans', () => {
-  fc.assert(
+it('stays bounded under any number of addresses, and keeps regular callers and bans', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 120 }), fc.nat(30), (requestsEach, gapMs) => {
       const [gate, regular] = [new AdmissionGate({ ...publishedLimits, callersMax: 16 }), { address: 'regular' }];
       admittedOf(gate, regular, 2, 0);

@@ -19,16 +19,16 @@ const asked = (seed: number, index: number, share = 1): Dice =>
 const seeds = fc.nat({ max: 2 ** 40 });
 
 describe('a buggify point', () => {
-  it('is silent with the dice of any other run', () => {
-    fc.assert(
+  it('is silent with the dice of any other run', async () => {
+    await fc.assert(
       fc.property(seeds, fc.nat(), fc.string(), (seed, index, point) => {
         expect(buggify(plain(seed, index), point)).toBe(false);
       }),
     );
   });
 
-  it('changes no other draw: the dice of a run with points draw what those without them draw', () => {
-    fc.assert(
+  it('changes no other draw: the dice of a run with points draw what those without them draw', async () => {
+    await fc.assert(
       fc.property(seeds, fc.nat(), fc.string(), (seed, index, purpose) => {
         const [without, withPoints] = [plain(seed, index), asked(seed, index)];
         buggify(withPoints, purpose);
@@ -39,8 +39,8 @@ describe('a buggify point', () => {
     );
   });
 
-  it('is enabled in a run as a whole, and a larger share enables whatever a smaller one does', () => {
-    fc.assert(
+  it('is enabled in a run as a whole, and a larger share enables whatever a smaller one does', async () => {
+    await fc.assert(
       fc.property(seeds, fc.string(), fc.double({ min: 0.01, max: 1, noNaN: true }), (seed, point, share) => {
         const run = buggifyRunFrom(seedKey(seed, 0), share);
         const answers = Array.from({ length: 40 }, (_, index) => buggify(asked(seed, index, share), point));

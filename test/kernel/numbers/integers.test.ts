@@ -20,8 +20,8 @@ const integers = fc.oneof(
 const read = (value: number | Uint8Array | undefined) => (value === undefined ? 'refused' : toBigInt(value));
 const exact = (value: bigint) => (value < 0n || value > top ? 'refused' : value);
 
-test('a result is exact or refused', () => {
-  fc.assert(
+test('a result is exact or refused', async () => {
+  await fc.assert(
     fc.property(integers, integers, integers, (a, b, c) => {
       const [x, y, z] = [fromBigInt(a)!, fromBigInt(b)!, fromBigInt(c)!];
       expect(read(checkedAdd(x, y))).toBe(exact(a + b));

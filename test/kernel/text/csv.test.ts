@@ -21,10 +21,10 @@ test('other values are never marked', () => {
   expect(formatCsvRow([-1e-7, -Infinity, null, undefined, false])).toBe('-1e-7,-Infinity,,,false');
 });
 
-test('a reader gets every character back', () => {
+test('a reader gets every character back', async () => {
   const unit = fc.constantFrom(...'a1=-",; \t\r\n\u001B\u200F\uFEFF病𠮷');
   const text = fc.string({ unit }).map((rest) => `a${rest}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text, { minLength: 1 }), (row) => {
       expect(Papa.parse(formatCsvRow(row), { delimiter: ',', newline: '\n' }).data).toEqual([row]);
     }),

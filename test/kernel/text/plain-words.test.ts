@@ -44,8 +44,8 @@ describe('printable text', () => {
     for (const text of ['שלום עולם', 'می‌خواهم', '👩‍🔬 Zoë', 'क्‍ष', 'a = ½ × ∞']) expect(printable(text)).toBe(text);
   });
 
-  it('comes out of values that read back the same, as JSON and as YAML', () => {
-    fc.assert(
+  it('comes out of values that read back the same, as JSON and as YAML', async () => {
+    await fc.assert(
       fc.property(anyText, anyText, (key, text) => {
         const value = { [`k${key}`]: text, list: [text] };
         const [json, yaml] = [printableJson(value), yamlText(value)];
@@ -60,8 +60,8 @@ describe('printable text', () => {
   });
 });
 
-it('truncates a text to the most whole characters that fit', () => {
-  fc.assert(
+it('truncates a text to the most whole characters that fit', async () => {
+  await fc.assert(
     fc.property(
       fc.string({ unit: fc.constantFrom('a', 'ü', '\uFFFF', '\u{10000}', '😀') }),
       fc.nat(20),

@@ -36,8 +36,8 @@ describe('quantities with units', () => {
     expect(readQuantity(text, dimensions[dimension])).toBeUndefined();
   });
 
-  it('reads back every whole number that it writes', () => {
-    fc.assert(
+  it('reads back every whole number that it writes', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(...Object.values(dimensions)),
         fc.nat({ max: Number.MAX_SAFE_INTEGER }),
@@ -48,8 +48,8 @@ describe('quantities with units', () => {
     );
   });
 
-  it('reads back every share that it writes, bit for bit', () => {
-    fc.assert(
+  it('reads back every share that it writes, bit for bit', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 1, noNaN: true }), (share) => {
         const value = share === 0 ? 0 : share;
         expect(readPercentage(writePercentage(value))).toBe(value);

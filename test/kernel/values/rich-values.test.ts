@@ -8,7 +8,7 @@ import { fromPlain, toPlain } from '../../../src/kernel/values/rich-values.ts';
 
 const values = [fc.integer(), fc.constantFrom('Map', 'Set', 'BigInt', '1', null, true)];
 
-test('a rich value comes back from its bytes, even if it looks like a tag', () => {
+test('a rich value comes back from its bytes, even if it looks like a tag', async () => {
   const key = fc.constantFrom('$rich', 'entries', 'items', 'digits', 'a');
   const rich = fc.anything({
     key,
@@ -19,12 +19,12 @@ test('a rich value comes back from its bytes, even if it looks like a tag', () =
     withSet: true,
     withTypedArray: true,
   });
-  fc.assert(fc.property(rich, (value) => void expect(fromPlain(decode(encode(toPlain(value))))).toEqual(value)));
+  await fc.assert(fc.property(rich, (value) => void expect(fromPlain(decode(encode(toPlain(value))))).toEqual(value)));
 });
 
-test('a plain value is returned as it is, and has the text of JSON', () => {
+test('a plain value is returned as it is, and has the text of JSON', async () => {
   const plain = fc.anything({ key: fc.constantFrom('a', '"', '1'), values, maxDepth: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       plain,
       (value) => toPlain(value) === value && fromPlain(value) === value && jsonText(value) === JSON.stringify(value),

@@ -39,7 +39,7 @@ it('can be called off', async () => {
   expect(action).not.toHaveBeenCalled();
 });
 
-it('a timeline keeps the order of its actions, however late its timer is', () => {
+it('a timeline keeps the order of its actions, however late its timer is', async () => {
   const property = fc.property(fc.array(fc.nat(8)), fc.nat(500), (ticks, lateMs) => {
     let stolenMs = 0;
     const timeline = new WorkingTimeline(() => (Date.now() + (stolenMs += lateMs)) * 1_000);
@@ -52,5 +52,5 @@ it('a timeline keeps the order of its actions, however late its timer is', () =>
     vi.runAllTimers();
     expect(done).toEqual(planned.toSorted((a, b) => a.at - b.at));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

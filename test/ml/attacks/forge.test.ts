@@ -82,8 +82,8 @@ describe('what a merge would refuse', () => {
     expect(forged.some((coordinate) => Math.abs(coordinate) === Math.fround(coordinateMax - 2 ** -18))).toBe(true);
   });
 
-  test('is sent on purpose by non-finite', () => {
-    fc.assert(
+  test('is sent on purpose by non-finite', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 40 }), fc.double({ min: 0, max: 1, noNaN: true }), (dimensions, share) => {
         const forged = forge(
           { name: 'non-finite', share },

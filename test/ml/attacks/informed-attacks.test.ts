@@ -37,14 +37,14 @@ test.each([
   ['min-sum', 'std', 1.2649110641],
   ['min-sum', 'unit', 0.3464101615],
   ['min-sum', 'sign', 0.2],
-] as const)('%s along %s has γ = %d, and always meets its bound exactly', (name, perturbation, gamma) => {
+] as const)('%s along %s has γ = %d, and always meets its bound exactly', async (name, perturbation, gamma) => {
   const expected = [1, 2, 3].map(
     (mean) => mean - gamma * { std: 0.158113883, unit: mean / Math.sqrt(14), sign: 1 }[perturbation],
   );
   expectNear(forge({ name, perturbation }).update, expected);
   expectNear(forge({ name, perturbation }, { honest: vectorsOf([1, 0], [1, 0]) }).update, [1, 0]);
   const measure = name === 'min-sum' ? sumOf : (row: Float64Array) => Math.max(...row);
-  fc.assert(
+  await fc.assert(
     fc.property(noisy, (honest) => {
       const distances = squaredDistancesFrom(
         new Float64Array(forge({ name, perturbation }, { honest }).update),
@@ -63,8 +63,8 @@ test('optimised ALIE against NNM and the trimmed mean', () => {
   expectNear(update, [1.458991159, 2.458991159, 3.458991159]);
 });
 
-test('a wide search harms a rule that drops outliers no less than plain ALIE does', () => {
-  fc.assert(
+test('a wide search harms a rule that drops outliers no less than plain ALIE does', async () => {
+  await fc.assert(
     fc.property(noisy, (honest) => {
       const rehearse = (forged: Float32Array) => meanAroundMedian([...honest, forged, forged], honest.length - 1);
       const harmOf = (attack: Attack) =>
@@ -93,8 +93,8 @@ test('Fang against trimming draws within a factor of 2 beyond the honest extreme
   }
 });
 
-test('Fang against Krum is selected, and twice its λ would not be', () => {
-  fc.assert(
+test('Fang against Krum is selected, and twice its λ would not be', async () => {
+  await fc.assert(
     fc.property(noisy, (honest) => {
       const { update, weakenings } = forge({ name: 'fang', against: 'krum' }, { honest });
       const twice = update.map((value) => 2 * value);

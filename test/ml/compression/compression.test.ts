@@ -76,8 +76,8 @@ describe('worked examples', () => {
 });
 
 describe('every vector', () => {
-  it('top-k equals a stable sort by magnitude', () => {
-    fc.assert(
+  it('top-k equals a stable sort by magnitude', async () => {
+    await fc.assert(
       fc.property(
         vectors,
         fc.oneof(fc.integer({ min: 1, max: 1_000 }), fc.integer({ min: 1, max: 9 })),
@@ -102,8 +102,8 @@ describe('every vector', () => {
     expect([...places.map((place) => decoded[place]), squares(decoded)]).toEqual([-2, -2, -2, 12]);
   });
 
-  it('top-k is exact where its sample of a long vector misleads it', () => {
-    fc.assert(
+  it('top-k is exact where its sample of a long vector misleads it', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(61, 7, 1),
         fc.constantFrom(0, 0.5, 3),
@@ -128,8 +128,8 @@ describe('every vector', () => {
     );
   });
 
-  it('the kernel of int8 equals plain arithmetic', () => {
-    fc.assert(
+  it('the kernel of int8 equals plain arithmetic', async () => {
+    await fc.assert(
       fc.property(vectors, fc.maxSafeInteger(), (vector, seed) => {
         const expected = [];
         for (let first = 0; first < vector.length; first += 1_024) {
@@ -151,8 +151,8 @@ describe('every vector', () => {
     );
   });
 
-  it('with error feedback, the error is never longer than the vector, and no argument changes', () => {
-    fc.assert(
+  it('with error feedback, the error is never longer than the vector, and no argument changes', async () => {
+    await fc.assert(
       fc.property(methods(true), vectors, fc.nat(), (how, vector, seed) => {
         const copy = vector.slice();
         const { bytes, residual } = compressWithFeedback(how, vector, null, seed);
@@ -176,9 +176,9 @@ describe('over many steps', () => {
   it.each([
     ['int8', 0.001],
     ['qsgd', 0.2],
-  ] as const)('%s is unbiased', (name, tolerance) => {
+  ] as const)('%s is unbiased', async (name, tolerance) => {
     const [vector, draws] = [waves(100), 1_000];
-    const first = fc.sample(fc.nat(), 1)[0]!;
+    const first = (await fc.sample(fc.nat(), { numRuns: 1 }))[0]!;
     const sums = new Float64Array(100);
     for (let seed = first; seed < first + draws; seed += 1) {
       through(method(name), vector, seed).forEach((one, at) => (sums[at]! += one));
@@ -232,11 +232,11 @@ describe('bad input', () => {
     },
   );
 
-  it('changed bytes are refused, or give magnitudes below 2^64', () => {
+  it('changed bytes are refused, or give magnitudes below 2^64', async () => {
     const changes = fc.array(fc.tuple(fc.oneof(fc.nat(), fc.nat(3), fc.integer({ min: -4, max: -1 })), fc.nat(255)), {
       minLength: 1,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.option(methods(false)), fc.integer({ min: 1, max: 1_500 }), changes, (how, length, edits) => {
         const bytes = compress(how, waves(length), 1);
         for (const [place, byte] of edits) bytes[(place + bytes.length) % bytes.length] = byte;

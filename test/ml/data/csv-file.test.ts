@@ -383,10 +383,10 @@ test.each([' ', '  '])(
   },
 );
 
-test('decimal commas between commas move no value into another column', () => {
+test('decimal commas between commas move no value into another column', async () => {
   const values = fc.tuple(fc.nat(99), fc.integer({ min: 1, max: 9 }), fc.nat(99), fc.constantFrom('a', 'b'));
   const tables = fc.tuple(fc.array(values, { minLength: 6, maxLength: 20 }), fc.constantFrom(0, 1, 2), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(tables, ([rows, labelAt, isSorted]) => {
       const listed = isSorted ? rows.toSorted((one, other) => one[0] - other[0]) : rows;
       // Whole numbers that count 1, 2, 3 … are the row names of R to the last one, and nothing tells them apart.

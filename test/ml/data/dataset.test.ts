@@ -106,8 +106,8 @@ describe('hostile bytes are refused in words', () => {
     }
   }
 
-  test.each(both)('any one changed byte of %s is either read or refused', (_, dataset) => {
-    fc.assert(
+  test.each(both)('any one changed byte of %s is either read or refused', async (_, dataset) => {
+    await fc.assert(
       fc.property(fc.nat({ max: encodeDataset(dataset).length - 1 }), fc.nat({ max: 255 }), (offset, byte) => {
         const bytes = damagedOf(dataset, offset, byte);
         const decoded = decodeUnlessRefused(bytes);

@@ -71,7 +71,7 @@ const oddNumbers = ['7', '3,5', '"3,5"', '1.234', '1e39', '-1e999', 'inf', '1234
 const oddWords = ['', 'NA', '\\N', 'abc', '2024-01-05', '12:30', 'label', 'target', 'red label gin', 'Total', '# x'];
 const oddMarks = ['"', '"open', 'shut"', '"a"b', '"\\"a\\""', '\\', ',', ';', '\t', '|', 'a,label,b', '\0', '1\0'];
 
-test('in CSV and TSV', () => {
+test('in CSV and TSV', async () => {
   const drawn = fc.record({
     separator: fc.constantFrom(',', ';', '\t'),
     title: fc.constantFrom([], ['Drinks of March']),
@@ -97,7 +97,7 @@ test('in CSV and TSV', () => {
       isUnclear: separator === '\t' && names.includes('note'),
     });
   });
-  fc.assert(property, { numRuns: 400 });
+  await fc.assert(property, { numRuns: 400 });
 });
 
 test('in JSON Lines', () => {

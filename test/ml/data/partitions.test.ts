@@ -50,8 +50,8 @@ const seeds = fc.nat();
 const counts = fc.integer({ min: 2, max: 10 });
 const sizes = fc.integer({ min: 1, max: 300 });
 
-test('every sample has exactly one owner, and the order in which workers are named decides nothing', () => {
-  fc.assert(
+test('every sample has exactly one owner, and the order in which workers are named decides nothing', async () => {
+  await fc.assert(
     fc.property(partitions, seeds, counts, sizes, (partition, seed, count, samples) => {
       const workers = workersUpTo(count);
       const data = evenLabels(samples, 4);
@@ -63,8 +63,8 @@ test('every sample has exactly one owner, and the order in which workers are nam
   );
 });
 
-test('similarity at 1 is iid, similarity at 0 is sorted, and all have shares of the same sizes', () => {
-  fc.assert(
+test('similarity at 1 is iid, similarity at 0 is sorted, and all have shares of the same sizes', async () => {
+  await fc.assert(
     fc.property(seeds, counts, sizes, fc.double({ min: 0, max: 1, noNaN: true }), (seed, count, samples, gamma) => {
       const workers = workersUpTo(count);
       const data = evenLabels(samples, 4);
@@ -150,8 +150,8 @@ describe('dirichlet', () => {
     expect(variance / ((0.1 * 0.9) / 6)).toBeLessThan(1.25);
   });
 
-  test('nobody is empty-handed where there are enough samples', () => {
-    fc.assert(
+  test('nobody is empty-handed where there are enough samples', async () => {
+    await fc.assert(
       fc.property(seeds, counts, fc.constantFrom(0.001, 0.01, 1), (seed, count, alpha) => {
         const shares = sharesOf({ name: 'dirichlet', alpha }, seed, workersUpTo(count), evenLabels(count + 3, 3));
         expect(Math.min(...shares.map((share) => share.length))).toBeGreaterThan(0);
@@ -161,8 +161,8 @@ describe('dirichlet', () => {
     expect(crowd.flat().length).toBe(4);
   });
 
-  test('a worker that leaves moves its own samples only', () => {
-    fc.assert(
+  test('a worker that leaves moves its own samples only', async () => {
+    await fc.assert(
       fc.property(seeds, counts, fc.nat(), (seed, count, choice) => {
         const workers = workersUpTo(count);
         const leaver = workers[choice % count]!;

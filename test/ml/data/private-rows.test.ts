@@ -163,7 +163,7 @@ describe('a change of one row', () => {
     ),
   });
 
-  it('leaves the other rows of a text file as they are, or has the file refused', () => {
+  it('leaves the other rows of a text file as they are, or has the file refused', async () => {
     let compared = 0;
     const property = fc.property(drawnFile, (drawn) => {
       const { name, separator, lineEnd, encoding, cells, picks } = drawn;
@@ -184,11 +184,11 @@ describe('a change of one row', () => {
       fc.pre(!cells.includes('"y') || !cells.includes('5"'));
       if (expectOthersKept(files, { name, wanted }, at, lines.length - at - 1)) compared += 1;
     });
-    fc.assert(property, { seed: 1, numRuns: 400 });
+    await fc.assert(property, { seed: 1, numRuns: 400 });
     expect(compared).toBeGreaterThan(100);
   });
 
-  it('leaves the other rows of JSON Lines as they are, or has the file refused', () => {
+  it('leaves the other rows of JSON Lines as they are, or has the file refused', async () => {
     const value = fc.constantFrom(
       '1',
       '-0',
@@ -212,7 +212,7 @@ describe('a change of one row', () => {
       );
       if (expectOthersKept(files, { name: 'a.jsonl' }, at, 2 - at)) compared += 1;
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    await fc.assert(property, { seed: 1, numRuns: 300 });
     expect(compared).toBeGreaterThan(100);
   });
 });

@@ -19,8 +19,8 @@ const seeds = fc.nat();
 const counts = fc.integer({ min: 1, max: 30 });
 const sizes = fc.integer({ min: 1, max: 700 });
 
-test('sizes of shares differ by one sample at most, so that no worker is empty while there are enough', () => {
-  fc.assert(
+test('sizes of shares differ by one sample at most, so that no worker is empty while there are enough', async () => {
+  await fc.assert(
     fc.property(seeds, counts, sizes, (seed, count, samples) => {
       const workers = workersUpTo(count);
       const held = sizesOf(workers, owners(seed, workers, samples));
@@ -54,8 +54,8 @@ test('when a worker leaves, few samples of the others change hands', () => {
   expect(Math.max(...moved)).toBeLessThan(8_000 * 0.02);
 });
 
-test('the order in which workers are named decides nothing', () => {
-  fc.assert(
+test('the order in which workers are named decides nothing', async () => {
+  await fc.assert(
     fc.property(seeds, counts, sizes, (seed, count, samples) => {
       const workers = workersUpTo(count);
       expect(owners(seed, workers.toReversed(), samples)).toEqual(owners(seed, workers, samples));

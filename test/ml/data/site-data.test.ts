@@ -112,11 +112,11 @@ test('images of any depth take the declared classes, channels and scaling', () =
   expect(read({ ...shape, scaling }, [grey]).train).toMatchObject({ values: Float32Array.of(50, 25, 10) });
 });
 
-test('any counts give their weighted mean within the stated error, in every grouping', () => {
+test('any counts give their weighted mean within the stated error, in every grouping', async () => {
   const unit = samplesUnitFor(64 * 10_000_000);
   const coordinate = fc.float({ min: -64, max: 64, minExcluded: true, maxExcluded: true, noNaN: true });
   const sites = fc.array(fc.tuple(fc.integer({ min: 1, max: 10_000_000 }), coordinate), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(sites, (pairs) => {
       const updates = pairs.map(([samples, value]) => ({ worker: '', samples, delta: Float32Array.of(value) }));
       const sum = sumUpdates(updates, 1, unit);

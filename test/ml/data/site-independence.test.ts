@@ -103,10 +103,10 @@ function otherRowsIn(part: Dataset | undefined, person: number): number[][] {
   ]).filter(([mark]) => Math.floor((mark! - markBase) / 10) !== person);
 }
 
-test('changing, adding or removing one person leaves the values and the side of every other row as they were', () => {
+test('changing, adding or removing one person leaves the values and the side of every other row as they were', async () => {
   const tables = fc.array(usualPersons, { minLength: 30, maxLength: 40 });
   const orNobody = fc.option(oddPersons, { nil: undefined });
-  fc.assert(
+  await fc.assert(
     fc.property(forms, tables, oddPersons, fc.nat(30), orNobody, orNobody, (form, others, odd, person, one, other) => {
       const [before, after] = [one, other].map((own) => read([...others, odd].toSpliced(person, 0, own!), form));
       const othersOf = ({ train, test: tested, scored }: SiteParts) =>

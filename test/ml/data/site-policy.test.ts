@@ -95,8 +95,8 @@ const probes = fc.record({
   missing: fc.constantFrom(undefined, 'skip', 'refuse', 'fill' as const),
 });
 
-test('what the coordinator hears is the same with and without one odd value', () => {
-  fc.assert(
+test('what the coordinator hears is the same with and without one odd value', async () => {
+  await fc.assert(
     fc.property(fc.nat(59), oddities, probes, fc.boolean(), (at, oddity, probe, protectsRows) => {
       const given = {
         ...(protectsRows && underDpSgd),
@@ -294,8 +294,8 @@ test.each([
   );
 });
 
-test('no step of a training has fewer rows than groupMin', () => {
-  fc.assert(
+test('no step of a training has fewer rows than groupMin', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 70 }), fc.integer({ min: 5, max: 500 }), (batch, rows) => {
       const size = batchAtSite(batch, rows, defaultPolicy);
       expect(rows % size || size).toBeGreaterThanOrEqual(3);

@@ -6,8 +6,8 @@ const labelled = fc
   .array(fc.integer({ min: 0, max: 4 }), { minLength: 1, maxLength: 200 })
   .map((labels) => Uint8Array.from(labels));
 
-test('a fifth of each class is for testing, whatever the order, and no class of two samples is missing from a part', () => {
-  fc.assert(
+test('a fifth of each class is for testing, whatever the order, and no class of two samples is missing from a part', async () => {
+  await fc.assert(
     fc.property(labelled, fc.nat(), (labels, seed) => {
       const { train, test: tested } = stratified(labels, 5, seed);
       expect([...train, ...tested].sort((a, b) => a - b)).toEqual([...labels.keys()]);
@@ -27,9 +27,9 @@ test('the seed decides who is tested, and the same seed decides the same', () =>
   expect(stratified(labels, 2, 1)).not.toEqual(stratified(labels, 2, 2));
 });
 
-test('rows are grouped in the order of the persons, whatever their numbers', () => {
+test('rows are grouped in the order of the persons, whatever their numbers', async () => {
   const person = fc.oneof(fc.nat(40), fc.constant(2 ** 32 - 1));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(person, { maxLength: 40 }), (persons) => {
       const groups = Map.groupBy(persons.keys(), (row) => persons[row]);
       expect(groupRowsByPerson(Uint32Array.from(persons))).toEqual([...groups.values()]);

@@ -27,8 +27,8 @@ function datasetOf(texts: readonly string[], classes = 2): TextDataset {
 }
 
 describe('a data set of texts', () => {
-  test('keeps each text through encoding, selection and joining', () => {
-    fc.assert(
+  test('keeps each text through encoding, selection and joining', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ unit: 'binary' }), { minLength: 1 }), (texts) => {
         const data = { ...datasetOf(texts), owners: Uint32Array.from(texts.keys()) };
         const decoded = decodeDataset(withSalt(encodeDataset(data), new Uint8Array(32)), 'it');
@@ -133,8 +133,8 @@ describe('the texts of a table stay as they are written', () => {
     }
   }
 
-  test.for(forms)('without quoting, each line below %j is read as it is alone', ([header, write]) => {
-    fc.assert(
+  test.for(forms)('without quoting, each line below %j is read as it is alone', async ([header, write]) => {
+    await fc.assert(
       fc.property(awkwardTexts, (own) => {
         const lines = own.map((text) => write(text.replaceAll(header === 'text' ? /\n/gu : /[\t\n]/gu, ' ')));
         const alone = lines.flatMap((line) => readUnlessAmbiguous([header, line])!);
@@ -144,8 +144,8 @@ describe('the texts of a table stay as they are written', () => {
     );
   });
 
-  test.for(forms)('with quoting, no text below %j is torn apart', ([header, write]) => {
-    fc.assert(
+  test.for(forms)('with quoting, no text below %j is torn apart', async ([header, write]) => {
+    await fc.assert(
       fc.property(awkwardTexts, fc.boolean(), (own, quotesAll) => {
         const lines = own.map((text) => write(quotesAll || /["\t\n]/u.test(text) ? quote(text) : text));
         expect([own, undefined]).toContainEqual(readUnlessAmbiguous([header, ...lines]));

@@ -34,8 +34,8 @@ describe.each([
     expect(texts.map(([text]) => [text, tokenizer.encode(text)])).toEqual(texts);
   });
 
-  it('streams a text in whole characters', () => {
-    fc.assert(
+  it('streams a text in whole characters', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'binary' }).map((text) => `a${text.replaceAll(/[\uFEFF\uFFFD▁]/gu, '')}`),
         (text) => {
@@ -46,8 +46,8 @@ describe.each([
     );
   });
 
-  it('streams any tokens, known or not, to the text that they decode to', () => {
-    fc.assert(
+  it('streams any tokens, known or not, to the text that they decode to', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(520), { maxLength: 30 }), (tokens) => {
         expect(streamed(tokenizer, tokens).join('')).toBe(tokenizer.decode(tokens));
       }),

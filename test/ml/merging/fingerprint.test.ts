@@ -30,8 +30,8 @@ function factorsOf(dimensions: number, ofSeed: number, ofRound: number): number[
   });
 }
 
-test('fingerprints of parts add up to that of the total', () => {
-  fc.assert(
+test('fingerprints of parts add up to that of the total', async () => {
+  await fc.assert(
     fc.property(parts, seed, round, (sums, ofSeed, ofRound) => {
       const total = sums[0]!.map((_, index) => sums.reduce((added, part) => added + part[index]!, 0));
       const combined = combineFingerprints(sums.map((part) => fingerprintOf(part, ofSeed, ofRound)));
@@ -40,8 +40,8 @@ test('fingerprints of parts add up to that of the total', () => {
   );
 });
 
-test('it is exact: BigInt agrees', () => {
-  fc.assert(
+test('it is exact: BigInt agrees', async () => {
+  await fc.assert(
     fc.property(parts, seed, round, ([sum], ofSeed, ofRound) => {
       const factors = factorsOf(sum!.length, ofSeed, ofRound);
       const dot = factors.reduce((added, factor, index) => added + BigInt(factor) * BigInt(sum![index]!), 0n);
@@ -66,10 +66,10 @@ test('the largest sums of thousands of coordinates are exact', () => {
   ).toBe((prime - (dot % prime)) % prime);
 });
 
-test('a change of any single coordinate is seen, unless it is a multiple of the prime', () => {
+test('a change of any single coordinate is seen, unless it is a multiple of the prime', async () => {
   const change = fc.integer({ min: -(2 ** 52), max: 2 ** 52 }).filter((value) => value % fingerprintPrime !== 0);
   const base = fc.array(fc.integer({ min: -(2 ** 52), max: 2 ** 52 - 1 }), { minLength: 1, maxLength: 150 });
-  fc.assert(
+  await fc.assert(
     fc.property(base, fc.nat(), change, seed, round, (values, place, by, ofSeed, ofRound) => {
       const sum = Float64Array.from(values);
       const changed = sum.slice();

@@ -45,8 +45,8 @@ const regrouped = fc.array(update, { minLength: 1, maxLength: 12 }).chain((updat
   }),
 );
 
-test('any order and any grouping give the same bytes', () => {
-  fc.assert(
+test('any order and any grouping give the same bytes', async () => {
+  await fc.assert(
     fc.property(regrouped, ({ updates, shuffled, sizes }) => {
       const merged = applySum(weights, sumUpdates(updates, dimensions));
       expect(bytesOf(mergeInGroups(shuffled, sizes))).toEqual(bytesOf(merged));
@@ -60,8 +60,8 @@ function exactSumOf(updates: readonly WeightedUpdate[], index: number): bigint {
   return terms.reduce((total, term) => total + term, 0n);
 }
 
-test('sums are exact: BigInt agrees', () => {
-  fc.assert(
+test('sums are exact: BigInt agrees', async () => {
+  await fc.assert(
     fc.property(fc.array(update, { minLength: 1, maxLength: 12 }), (updates) => {
       const { sums, samples } = sumUpdates(updates, dimensions);
       expect(samples).toBe(updates.reduce((total, item) => total + item.samples, 0));
@@ -141,7 +141,7 @@ describe.each([undefined, 4])('long vectors, with the unit %s', (unit) => {
     new Float32Array(length).map((_, index) => values[index % dimensions]!);
   const ties = { worker: 'ties', samples: 4, delta: Float32Array.of(1, -1, 3, -3, -0).map((odd) => odd / 2 ** 31) };
 
-  test.each([257, 16_387])('of %i coordinates merge to the bits of short ones', (length) => {
+  test.each([257, 16_387])('of %i coordinates merge to the bits of short ones', async (length) => {
     const property = fc.property(fc.array(update, { maxLength: 5 }), (drawn) => {
       const updates = [ties, ...drawn];
       const short = sumUpdates(updates, dimensions, unit);
@@ -155,7 +155,7 @@ describe.each([undefined, 4])('long vectors, with the unit %s', (unit) => {
       const merged = applySum(repeat(weights, length), long);
       expect(merged.findIndex((value, index) => !Object.is(value, expected[index % dimensions]))).toBe(-1);
     });
-    fc.assert(property, { numRuns: 10 });
+    await fc.assert(property, { numRuns: 10 });
   });
 
   test.each([64, -64, Infinity, NaN])('are refused for %d in any place', (value) => {

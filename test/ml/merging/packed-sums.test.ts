@@ -19,8 +19,8 @@ const sum: fc.Arbitrary<PartialSum> = fc.record({
   samples,
 });
 
-test('what is packed is unpacked again', () => {
-  fc.assert(
+test('what is packed is unpacked again', async () => {
+  await fc.assert(
     fc.property(sum, (packed) => {
       expect(unpackSum(packSum(packed), packed.sums.length)).toEqual(packed);
     }),
@@ -119,8 +119,8 @@ describe('hostile bytes', () => {
     }
   }
 
-  test('a changed bit is refused, or spells another sum', () => {
-    fc.assert(
+  test('a changed bit is refused, or spells another sum', async () => {
+    await fc.assert(
       fc.property(sum, fc.nat(), fc.integer({ min: 0, max: 7 }), (original, place, bit) => {
         const bytes = packSum(original);
         bytes[place % bytes.length]! ^= 1 << bit;
@@ -129,8 +129,8 @@ describe('hostile bytes', () => {
     );
   });
 
-  test('any bytes behind a header are refused, or spell a sum', () => {
-    fc.assert(
+  test('any bytes behind a header are refused, or spell a sum', async () => {
+    await fc.assert(
       fc.property(samples, fc.uint8Array({ maxLength: 40 }), (count, rest) => {
         const bytes = new Uint8Array(16 + rest.length);
         bytes.set(words(format, 3, count, 1));

@@ -44,8 +44,8 @@ function expectPlainMean(mean: Float64Array, updates: readonly WeightedUpdate[])
   }
 }
 
-test('the mean of numbers from 1e-8 to 1e12 is that of float64, however the updates are grouped or cut', () => {
-  fc.assert(
+test('the mean of numbers from 1e-8 to 1e12 is that of float64, however the updates are grouped or cut', async () => {
+  await fc.assert(
     fc.property(rounds, fc.integer({ min: 1, max: 20 }), ({ updates, layout }, chunkLength) => {
       const sum = sumWhole(updates, layout);
       expectPlainMean(meanUpdateOf(sum, layout), updates);
@@ -57,9 +57,9 @@ test('the mean of numbers from 1e-8 to 1e12 is that of float64, however the upda
   );
 });
 
-test('long ranges, which the kernels sum, give the sums of their single numbers', () => {
+test('long ranges, which the kernels sum, give the sums of their single numbers', async () => {
   const repeats = 1_201;
-  fc.assert(
+  await fc.assert(
     fc.property(rounds, ({ updates, layout: { samplesUnit } }) => {
       const sumAllWide = (deltas) => {
         const layout = { length: deltas[0].length, wide: [{ offset: 0, length: deltas[0].length }], samplesUnit };
@@ -75,8 +75,8 @@ test('long ranges, which the kernels sum, give the sums of their single numbers'
   );
 });
 
-test('the words of a secure sum give the same mean', () => {
-  fc.assert(
+test('the words of a secure sum give the same mean', async () => {
+  await fc.assert(
     fc.property(rounds, ({ updates, layout }) => {
       const total = new BigUint64Array(sumLengthOf(layout) + 1);
       for (const { delta, samples } of updates) {

@@ -39,8 +39,8 @@ const namedVectors = fc
   // One name is the format's own.
   .filter((vectors) => vectors.every(({ name }) => name !== '__metadata__'));
 
-test('what was written is read back, from any place in memory', () => {
-  fc.assert(
+test('what was written is read back, from any place in memory', async () => {
+  await fc.assert(
     fc.property(namedVectors, fc.nat({ max: 7 }), (vectors, shift) => {
       const tensors = vectors.map(({ name, values }) => ({ name, shape: [values.length], values }));
       const written = writeSafetensors(tensors, { format: 'pt' });
@@ -167,8 +167,8 @@ describe('what is no such file is refused in words', () => {
     expect(() => readSafetensors(bytes)).toThrow(words);
   });
 
-  test('any bytes at all are read or refused', () => {
-    fc.assert(
+  test('any bytes at all are read or refused', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: small.length - 1 }), fc.nat({ max: 255 }), (offset, byte) => {
         try {
           readSafetensors(small.with(offset, byte));

@@ -59,8 +59,8 @@ const exactDelta = (epsilon: number, sigma: number): number =>
 const powersOfTen = (min: number, max: number) =>
   fc.integer({ min: min * 100, max: max * 100 }).map((power) => 10 ** (power / 100));
 
-test('without sampling, ε is never below the exact one', () => {
-  fc.assert(
+test('without sampling, ε is never below the exact one', async () => {
+  await fc.assert(
     fc.property(
       powersOfTen(-1, 4),
       powersOfTen(0, 5).map(Math.round),
@@ -74,8 +74,8 @@ test('without sampling, ε is never below the exact one', () => {
   );
 });
 
-test('for one sampled step, ε is never below the exact one', () => {
-  fc.assert(
+test('for one sampled step, ε is never below the exact one', async () => {
+  await fc.assert(
     fc.property(
       powersOfTen(-1, 4),
       powersOfTen(-8, 0),

@@ -125,7 +125,7 @@ describe('the clipped sum', () => {
 
   test.each([softmax, mlp, cnn, layers, dropping, file])(
     'changes by at most the sensitivity with any one person: $name',
-    (model) => {
+    async (model) => {
       const cases = fc.record({
         rowsOfPersons: fc.array(fc.oneof(fc.constant(1), fc.integer({ min: 2, max: 40 })), {
           minLength: 1,
@@ -137,7 +137,7 @@ describe('the clipped sum', () => {
         scale: fc.constantFrom(0, 1e-30, 1, 1e3, 1e15),
         clip: fc.constantFrom(1e-6, 0.1, 1, 30),
       });
-      fc.assert(
+      await fc.assert(
         fc.property(cases, ({ rowsOfPersons, chosen, seed, scale, clip }) => {
           const rowsBefore = (person: number) => rowsOfPersons.slice(0, person).reduce((sum, rows) => sum + rows, 0);
           const [person, data] = [chosen % rowsOfPersons.length, dataOf(rowsBefore(Infinity), seed)];

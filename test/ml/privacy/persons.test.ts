@@ -52,7 +52,7 @@ function measureInfluence(rows: readonly string[], given: Parameters<typeof take
   return Math.hypot(...takeStep(rows, given).sum.map((value, at) => value - without[at]!)) / clip;
 }
 
-test('adding a person with 50 rows moves the sum before noise by at most the clip', () => {
+test('adding a person with 50 rows moves the sum before noise by at most the clip', async () => {
   const dose = fc.oneof(fc.integer({ min: -9, max: 9 }), fc.double(), fc.constantFrom('', 'much'));
   const visit = fc.tuple(fc.nat(80), dose, fc.constantFrom('well', 'ill', 'odd', ''));
   const visits = fc.array(visit, { minLength: 50, maxLength: 50 });
@@ -61,7 +61,7 @@ test('adding a person with 50 rows moves the sum before noise by at most the cli
     for (const [at, ...cells] of added) rows.splice(at, 0, `ada,${cells.join()}`);
     expect(measureInfluence(rows, { model })).toBeLessThan(1.001);
   });
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 
   expect(measureInfluence([...others, ...alike])).toBeCloseTo(1, 3);
   expect(measureInfluence([...others, ...alike], { policy: byRow })).toBeCloseTo(50, 1);

@@ -35,10 +35,10 @@ test('it begins where it is told, and at 0 when it is not', () => {
   expect(start).toEqual(Float32Array.of(1, 2, 3));
 });
 
-test('each step moves it by the radius at most, whatever the updates are', () => {
+test('each step moves it by the radius at most, whatever the updates are', async () => {
   const radii = fc.double({ min: 0.01, max: 50, noNaN: true });
   const drawn = fc.record({ updates: drawnUpdates(), radius: radii, steps: fc.integer({ min: 1, max: 5 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(drawn, ({ updates, radius, steps }) => {
       const moved = centeredClipping(updates, clipping(radius, steps));
       const distance = Math.sqrt(moved.reduce((sum, value) => sum + value * value, 0));
@@ -47,9 +47,9 @@ test('each step moves it by the radius at most, whatever the updates are', () =>
   );
 });
 
-test('a liar of any size moves it by 2τ/n at most', () => {
+test('a liar of any size moves it by 2τ/n at most', async () => {
   const drawn = fc.tuple(drawnUpdates(2), fc.double({ min: 0.01, max: 10, noNaN: true }));
-  fc.assert(
+  await fc.assert(
     fc.property(drawn, ([updates, radius]) => {
       const [liar, ...honest] = updates;
       const withLiar = centeredClipping([liar!, ...honest], clipping(radius, 1));
@@ -63,8 +63,8 @@ test('a liar of any size moves it by 2τ/n at most', () => {
   );
 });
 
-test('updates and start that move together take it with them', () => {
-  fc.assert(
+test('updates and start that move together take it with them', async () => {
+  await fc.assert(
     fc.property(shiftedUpdates(), ({ updates, shift, shifted }) => {
       const expected = plus(centeredClipping(updates, clipping(2, 3)), shift);
       const found = centeredClipping(shifted, clipping(2, 3), shift);
@@ -73,8 +73,8 @@ test('updates and start that move together take it with them', () => {
   );
 });
 
-test('no order of the updates matters beyond rounding', () => {
-  fc.assert(
+test('no order of the updates matters beyond rounding', async () => {
+  await fc.assert(
     fc.property(permutedUpdates(), ([updates, shuffled]) => {
       const found = centeredClipping(shuffled, clipping(3, 3));
       for (const [index, value] of centeredClipping(updates, clipping(3, 3)).entries()) {

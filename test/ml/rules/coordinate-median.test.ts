@@ -26,8 +26,8 @@ test('of an even number it is the mean of the middle two', () => {
   expect(coordinateMedian(vectorsOf([4, -1], [1, 0], [2, 5], [100, -100]))).toEqual(Float32Array.of(3, -0.5));
 });
 
-test('it agrees with sorting plain numbers', () => {
-  fc.assert(
+test('it agrees with sorting plain numbers', async () => {
+  await fc.assert(
     fc.property(drawnUpdates(), (updates) => {
       const expected = updates[0]!.map((_, index) => {
         const column = updates.map((update) => update[index]!).sort((a, b) => a - b);
@@ -38,8 +38,8 @@ test('it agrees with sorting plain numbers', () => {
   );
 });
 
-test('no order of the updates changes a bit, not even of a zero', () => {
-  fc.assert(
+test('no order of the updates changes a bit, not even of a zero', async () => {
+  await fc.assert(
     fc.property(permutedUpdates(), ([updates, shuffled]) => {
       expect(new Uint32Array(coordinateMedian(shuffled).buffer)).toEqual(
         new Uint32Array(coordinateMedian(updates).buffer),
@@ -49,16 +49,16 @@ test('no order of the updates changes a bit, not even of a zero', () => {
   expect(Object.is(coordinateMedian(vectorsOf([0], [-0], [-0]))[0], 0)).toBe(true);
 });
 
-test('fewer liars than honest ones, of any size, cannot move it out of the honest range', () => {
-  fc.assert(
+test('fewer liars than honest ones, of any size, cannot move it out of the honest range', async () => {
+  await fc.assert(
     fc.property(attackedUpdates(), ({ honest, liars }) => {
       expectWithin(coordinateMedian([...liars, ...honest]), honest);
     }),
   );
 });
 
-test('updates that move together take it with them', () => {
-  fc.assert(
+test('updates that move together take it with them', async () => {
+  await fc.assert(
     fc.property(shiftedUpdates(), ({ updates, shift, shifted }) => {
       expect(coordinateMedian(shifted)).toEqual(plus(coordinateMedian(updates), shift).map((value) => value + 0));
     }),

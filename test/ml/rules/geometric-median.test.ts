@@ -36,8 +36,8 @@ const between = (a: Float32Array, b: Float32Array): number => length(a.map((valu
 const distanceSum = (point: Float32Array, updates: readonly Float32Array[]): number =>
   updates.reduce((sum, update) => sum + between(point, update), 0);
 
-test('no update, and not their mean, has a lesser sum of distances than where it settles', () => {
-  fc.assert(
+test('no update, and not their mean, has a lesser sum of distances than where it settles', async () => {
+  await fc.assert(
     fc.property(drawnUpdates(), (updates) => {
       const found = distanceSum(geometricMedian(updates, settled), updates);
       const mean = updates[0]!.map(
@@ -51,16 +51,16 @@ test('no update, and not their mean, has a lesser sum of distances than where it
   );
 });
 
-test('every step stays within the updates', () => {
-  fc.assert(
+test('every step stays within the updates', async () => {
+  await fc.assert(
     fc.property(drawnUpdates(), fc.integer({ min: 1, max: 10 }), (updates, smoothingIterations) => {
       expectWithin(geometricMedian(updates, { smoothing: 1e-6, smoothingIterations }), updates, 1e-5);
     }),
   );
 });
 
-test('no order of the updates matters beyond rounding', () => {
-  fc.assert(
+test('no order of the updates matters beyond rounding', async () => {
+  await fc.assert(
     fc.property(permutedUpdates(), ([updates, shuffled]) => {
       const steps = { smoothing: 1e-3, smoothingIterations: 8 };
       const found = geometricMedian(shuffled, steps);
@@ -71,9 +71,9 @@ test('no order of the updates matters beyond rounding', () => {
   );
 });
 
-test('f liars among n, as far away as they like, leave it within 2(n − f)/(n − 2f) radii of the honest ones', () => {
+test('f liars among n, as far away as they like, leave it within 2(n − f)/(n − 2f) radii of the honest ones', async () => {
   // S. Minsker, "Geometric median and robust estimation in Banach spaces", Bernoulli 21, 2015, lemma 2.1.
-  fc.assert(
+  await fc.assert(
     fc.property(attackedUpdates(2), ({ honest, liars }) => {
       const wild = liars.map((liar) => liar.map((value) => Math.max(-63, Math.min(63, value))));
       const all = [...honest, ...wild];

@@ -24,8 +24,8 @@ test('a score is the sum of the n − f − 2 smallest squared distances', () =>
   expect([...scores]).toEqual([1 + 9, 1 + 4, 4 + 9, 9 + 16, 16 + 49]);
 });
 
-test('no order of the updates changes a score', () => {
-  fc.assert(
+test('no order of the updates changes a score', async () => {
+  await fc.assert(
     fc.property(permutedUpdates(3), ([updates, shuffled]) => {
       const byzantine = Math.floor((updates.length - 3) / 2);
       expect(krumScores(shuffled, byzantine).sort()).toEqual(krumScores(updates, byzantine).sort());
@@ -48,8 +48,8 @@ describe('Krum', () => {
     expect(krum(threeInARow, 0)).toEqual(threeInARow[0]);
   });
 
-  test('moves with the updates, to the bit', () => {
-    fc.assert(
+  test('moves with the updates, to the bit', async () => {
+    await fc.assert(
       fc.property(shiftedUpdates(3), ({ updates, shift, shifted }) => {
         const byzantine = Math.floor((updates.length - 3) / 2);
         expect(krum(shifted, byzantine)).toEqual(plus(krum(updates, byzantine), shift));
@@ -57,8 +57,8 @@ describe('Krum', () => {
     );
   });
 
-  test('never gives a liar far away', () => {
-    fc.assert(
+  test('never gives a liar far away', async () => {
+    await fc.assert(
       fc.property(attackedUpdates(3), ({ honest, liars }) => {
         const wild = liars.map((liar) => liar.map((_, index) => 100 + index));
         const all = [...wild.map((liar, number) => liar.map((value) => value * (number + 1))), ...honest];
@@ -79,8 +79,8 @@ describe('Multi-Krum', () => {
     expect(multiKrum(threeInARow, 0, 2)).toEqual(Float32Array.of(2.5, 3.5, 4.5));
   });
 
-  test('stays among the honest updates while liars are far away', () => {
-    fc.assert(
+  test('stays among the honest updates while liars are far away', async () => {
+    await fc.assert(
       fc.property(attackedUpdates(3), ({ honest, liars }) => {
         const wild = liars.map((liar, number) => liar.map((_, index) => (100 + index) * (number + 1)));
         expectWithin(multiKrum([...wild, ...honest], liars.length), honest, 1e-6);

@@ -142,8 +142,8 @@ test.each(recorded.map((text, place) => [place, text] as const))(
 );
 
 describe('properties', () => {
-  test('MDA finds the least diameter of all subsets', () => {
-    fc.assert(
+  test('MDA finds the least diameter of all subsets', async () => {
+    await fc.assert(
       fc.property(drawnUpdates(3), fc.nat(), (updates, drawn) => {
         const [rows, liars] = [distanceRows(updates), drawn % Math.ceil(updates.length / 2)];
         const diameter = (places: number[]) => Math.max(...places.flatMap((a) => places.map((b) => rows[a]![b]!)));
@@ -171,8 +171,8 @@ describe('properties', () => {
     'nnm+median',
     'arc+average',
     'bucketing+median',
-  ])('liars of any size move %s by no more than a diameter of the honest', (name) => {
-    fc.assert(
+  ])('liars of any size move %s by no more than a diameter of the honest', async (name) => {
+    await fc.assert(
       fc.property(attackedUpdates(11), ({ honest, liars }) => {
         expect(normOf(run(name, liars.length, [...honest, ...liars]))).toBeLessThanOrEqual(
           3 * Math.sqrt(honest[0]!.length),

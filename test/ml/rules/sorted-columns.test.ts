@@ -10,9 +10,9 @@ function columnsOf(updates: readonly Float32Array[]): number[][] {
   return columns;
 }
 
-test('every finite float32 finds its place, signs, zeros and the smallest numbers included', () => {
+test('every finite float32 finds its place, signs, zeros and the smallest numbers included', async () => {
   const column = fc.array(fc.float({ noNaN: true, noDefaultInfinity: true }), { minLength: 1, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(column, (values) => {
       expect(columnsOf(values.map((value) => Float32Array.of(value)))).toEqual([[...Float32Array.from(values).sort()]]);
     }),

@@ -29,8 +29,8 @@ test('without liars it is the mean', () => {
   expectNear(trimmedMean(fiveAndTwoLiars, 0), [3.571428571, -1.428571429, 5]);
 });
 
-test('it agrees with sorting plain numbers and cutting off both ends', () => {
-  fc.assert(
+test('it agrees with sorting plain numbers and cutting off both ends', async () => {
+  await fc.assert(
     fc.property(drawnUpdates(), fc.nat(), (updates, drawn) => {
       const byzantine = drawn % (mostLiars(updates.length) + 1);
       const expected = updates[0]!.map((_, index) => {
@@ -43,8 +43,8 @@ test('it agrees with sorting plain numbers and cutting off both ends', () => {
   );
 });
 
-test('no order of the updates changes a bit', () => {
-  fc.assert(
+test('no order of the updates changes a bit', async () => {
+  await fc.assert(
     fc.property(permutedUpdates(), ([updates, shuffled]) => {
       const byzantine = mostLiars(updates.length);
       expect(trimmedMean(shuffled, byzantine)).toEqual(trimmedMean(updates, byzantine));
@@ -52,8 +52,8 @@ test('no order of the updates changes a bit', () => {
   );
 });
 
-test('as many liars as are reckoned with, of any size, cannot move it out of the honest range', () => {
-  fc.assert(
+test('as many liars as are reckoned with, of any size, cannot move it out of the honest range', async () => {
+  await fc.assert(
     fc.property(attackedUpdates(), ({ honest, liars }) => {
       // The mean of equal values may round to a neighbour.
       expectWithin(trimmedMean([...honest, ...liars], liars.length), honest, 1e-7);
@@ -67,8 +67,8 @@ test('one liar more than is reckoned with can', () => {
   expect(trimmedMean([...honest, ...liars], 1)[0]).toBeGreaterThan(3);
 });
 
-test('updates that move together take it with them', () => {
-  fc.assert(
+test('updates that move together take it with them', async () => {
+  await fc.assert(
     fc.property(shiftedUpdates(), ({ updates, shift, shifted }) => {
       const byzantine = mostLiars(updates.length);
       const expected = plus(trimmedMean(updates, byzantine), shift);

@@ -120,10 +120,10 @@ it('every rule makes the same model of compressed updates as of their decoded ve
   );
 });
 
-it('any bytes are either counted or refused by name, and never cost an honest update its place', () => {
+it('any bytes are either counted or refused by name, and never cost an honest update its place', async () => {
   const bytes = fc.uint8Array({ minLength: 40, maxLength: 40 });
   const task = fc.constantFrom('sum-updates', 'inspect-updates');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...methods),
       bytes,

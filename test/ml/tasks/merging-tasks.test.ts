@@ -57,8 +57,8 @@ const weighted = fc.record({
 });
 
 describe('a committee', () => {
-  test('merges parts to the same bits as one that merges all updates, and all members agree', () => {
-    fc.assert(
+  test('merges parts to the same bits as one that merges all updates, and all members agree', async () => {
+    await fc.assert(
       fc.property(fc.array(weighted, { minLength: 1, maxLength: 15 }), fc.boolean(), (drawn, reversed) => {
         const updates = drawn.map(({ samples, ...update }, index) => named(index, samples, ...update.delta));
         const parts = [0, 1, 2, 3, 4].flatMap((member) => {

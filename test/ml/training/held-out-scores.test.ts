@@ -47,7 +47,7 @@ function makeSite(site: number, rows: number, centre: number, spread: number): R
   });
 }
 
-test("a site's own figures are exact, whatever its groupMin", () => {
+test("a site's own figures are exact, whatever its groupMin", async () => {
   const check = (rows: Row[]): void => {
     const auc = expect.closeTo(compareAllPairs(predictions(rows)), 12);
     expect(score(rows, 5).probabilities).toEqual({
@@ -56,10 +56,10 @@ test("a site's own figures are exact, whatever its groupMin", () => {
       calibrationError: expect.closeTo(computeBinnedError(predictions(rows)), 12),
     });
   };
-  fc.assert(fc.property(fc.array(anyRow, { minLength: 1, maxLength: 30, size: 'max' }), check), { numRuns: 40 });
+  await fc.assert(fc.property(fc.array(anyRow, { minLength: 1, maxLength: 30, size: 'max' }), check), { numRuns: 40 });
 });
 
-test('with groupMin 1, the pooled figures are those of all rows, however sites are divided among members', () => {
+test('with groupMin 1, the pooled figures are those of all rows, however sites are divided among members', async () => {
   const members = fc.array(fc.array(fc.array(anyRow, { minLength: 1 }), { minLength: 1, maxLength: 3 }), {
     minLength: 1,
     maxLength: 3,
@@ -80,7 +80,7 @@ test('with groupMin 1, the pooled figures are those of all rows, however sites a
     const area = x.slice(1).reduce((sum, right, at) => sum + ((right - x[at]!) * (y[at]! + y[at + 1]!)) / 2, 0);
     expect(area).toBeCloseTo(auc, 12);
   };
-  fc.assert(fc.property(members, check), { numRuns: 30 });
+  await fc.assert(fc.property(members, check), { numRuns: 30 });
 });
 
 test.each([

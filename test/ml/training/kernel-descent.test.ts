@@ -59,8 +59,8 @@ function expectSameBits(model: NetworkModel, steps: readonly number[], options: 
   expect(by(KernelDescent)).toEqual(by(TensorDescent));
 }
 
-test('steps of any network and batch end in the same bits', () => {
-  fc.assert(
+test('steps of any network and batch end in the same bits', async () => {
+  await fc.assert(
     fc.property(models, sizes, fc.constantFrom(0, 0.05, 1), fc.constantFrom(0, 0.9), (model, steps, rate, momentum) =>
       expectSameBits(model, steps, { rate, momentum }),
     ),
@@ -72,8 +72,8 @@ test('inputs that fill several strips end in the same bits, for narrow and wide 
   expectSameBits({ name: 'mlp', inputs: 427, hidden: 5, classes: 3 }, [37, 20, 3], { rate: 0.05, momentum: 0.9 });
 });
 
-test('scores of any network and batch have the same bits', () => {
-  fc.assert(
+test('scores of any network and batch have the same bits', async () => {
+  await fc.assert(
     fc.property(models, side(batchMax), (model, size) => {
       const [network, weights] = [networkOf(model), firstWeights(model, 2)];
       const dataset = samplesFor(model.name === 'cnn' ? 1 : model.inputs, model.classes);

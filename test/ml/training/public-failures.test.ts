@@ -13,11 +13,11 @@ const trainer = nameTrainer('worker-01', 2);
 const tell = (task: string, reason: string): string =>
   publicFailureReason({ type: 'computeFailed', task, key: 'round-2', reason } as never, trainer);
 
-test('a secret stays out of what is told, after any beginning', () => {
+test('a secret stays out of what is told, after any beginning', async () => {
   const mistakes = Object.values(trainerMistakes).map((mistake) => `${trainer} ${mistake}`);
   const known = ['', 'DP-SGD: ', 'the trainer', trainer, divergedWords, ...mistakes, ...Object.values(dpSgdFailures)];
   const tasks = fc.constantFrom('learning/train', 'learning/train-privately');
-  fc.assert(
+  await fc.assert(
     fc.property(tasks, fc.constantFrom(...known), fc.string(), fc.string(), (task, start, before, after) => {
       expect(tell(task, `${start}${before}Jane Doe${after}`)).not.toContain('Jane');
     }),

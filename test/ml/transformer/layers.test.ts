@@ -143,8 +143,8 @@ describe('a block', () => {
     ['float32', 2e-5],
     ['int8', 1e-3],
     ['ternary', 0.12],
-  ] as const)('in %s agrees with the formulas', (precision, tolerance) => {
-    fc.assert(
+  ] as const)('in %s agrees with the formulas', async (precision, tolerance) => {
+    await fc.assert(
       fc.property(shapes, seeds, fc.constantFrom(1, 5, 35), (shape, seed, tokens) => {
         const block = new Block(shape, precision, randomLayer(shape, precision, 1, seed));
         const activations = randomFloats(tokens * shape.width, seed + 99);
@@ -159,10 +159,10 @@ describe('a block', () => {
     );
   });
 
-  it('gives the same bits for any chunks of a text, in any batch, and after a cache is cut back', () => {
+  it('gives the same bits for any chunks of a text, in any batch, and after a cache is cut back', async () => {
     const cut = fc.record({ tokens: fc.integer({ min: 1, max: 40 }), beside: fc.nat(3), isRepeated: fc.boolean() });
     const bounds = fc.constantFrom(1, 3e38, Number.NaN);
-    fc.assert(
+    await fc.assert(
       fc.property(
         shapes,
         anyPrecision,
@@ -223,8 +223,8 @@ describe('a block', () => {
 });
 
 describe('the tables', () => {
-  it('give the rows and logits of their weights', () => {
-    fc.assert(
+  it('give the rows and logits of their weights', async () => {
+    await fc.assert(
       fc.property(shapes, anyPrecision, seeds, fc.nat(74), fc.nat(79), (untied, precision, seed, token, position) => {
         const shape = { ...untied, isHeadTied: true };
         const [{ width }, first, last] = [shape, randomTensors(shape, 0, seed), randomTensors(shape, 3, seed)];

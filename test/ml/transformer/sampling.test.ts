@@ -18,8 +18,8 @@ describe('sampling', () => {
     [{ temperature: 1, topP: 0.9999 }, [0.05, 0.4, 0.3, 0.001, 0.249]],
     [{ temperature: 1, topK: 3, topP: 0.72 }, [0, 0.4, 0.3, 0, 0]],
     [{ temperature: 1, topP: 0 }, [0, 1, 0, 0, 0]],
-  ])('with %o draws in proportion to %o', (options, weights) => {
-    fc.assert(
+  ])('with %o draws in proportion to %o', async (options, weights) => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const counts = weights.map(() => 0);
         for (let position = 0; position < draws; position += 1) {

@@ -55,7 +55,7 @@ describe('inference/forward', () => {
     }
   });
 
-  it('gives the same bytes under any eviction, batching, chunking and rollback', () => {
+  it('gives the same bytes under any eviction, batching, chunking and rollback', async () => {
     // Few distinct tokens, so that requests often share a prefix.
     const tokens = fc.array(fc.nat(1), { minLength: 1, maxLength: 5 });
     const move = fc.record({ tokens, back: fc.oneof(fc.constant(0), fc.nat(9)), joins: fc.boolean() });
@@ -67,7 +67,7 @@ describe('inference/forward', () => {
     });
     const span = model.span(0, 3);
     const reference = new Stepper(blobs, { cacheBytesMax: 0 });
-    fc.assert(
+    await fc.assert(
       fc.property(limits, fc.array(fc.tuple(move, move, move), { maxLength: 8 }), (bounds, rounds) => {
         const stepper = new Stepper(blobs, bounds);
         const sessions = [0, 1, 2].map(() => ({ past: null as Past | null, tokens: [] as number[] }));

@@ -20,7 +20,7 @@ const texts = fc
   );
 
 test('3,000 texts are read as Node reads them, in three zones', async () => {
-  const app = `const texts = ${JSON.stringify(['2030-01-01 00:00:03.079', ...fc.sample(texts, 2_999)])};
+  const app = `const texts = ${JSON.stringify(['2030-01-01 00:00:03.079', ...(await fc.sample(texts, { numRuns: 2_999 }))])};
     for (const zone of ['UTC', 'Europe/Berlin', 'America/St_Johns']) {
       process.env.TZ = zone;
       for (const text of texts.splice(0, 1000)) console.log(zone, [text], Date.parse(text), +new Date(text));

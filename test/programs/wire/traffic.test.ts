@@ -31,13 +31,13 @@ function send(streams: readonly string[], sizesBytes: readonly number[], masker 
   };
 }
 
-test.each(cases)('%s is decoded alike in any segments', (_, { client, server }) => {
+test.each(cases)('%s is decoded alike in any segments', async (_, { client, server }) => {
   const property = fc.property(sizes, (sizesBytes) => {
     const { summaries, full } = send([join(client), join(server)], sizesBytes);
     expect(summaries).toEqual([...client, ...server].map(([, summary]) => summary));
     expect(full).not.toMatch(/[ZJ]/u);
   });
-  fc.assert(property, { numRuns: 20 });
+  await fc.assert(property, { numRuns: 20 });
 });
 
 test.each(cases)('%s shows no part of a credential, wherever a stream ends', (_, { client, server }) => {
@@ -49,7 +49,7 @@ test.each(cases)('%s shows no part of a credential, wherever a stream ends', (_,
   expect(shown.filter((text) => /[ZJ]|5a4a/u.test(text))).toEqual([]);
 });
 
-test.each(cases)('garbage within %s gives short printable lines', (_, { client, server }) => {
+test.each(cases)('garbage within %s gives short printable lines', async (_, { client, server }) => {
   const damage = fc.tuple(fc.nat(), fc.uint8Array({ maxLength: 40 }));
   const property = fc.property(fc.tuple(damage, damage), sizes, (damages, sizesBytes) => {
     const streams = [join(client), join(server)].map((stream, side) => {
@@ -61,15 +61,15 @@ test.each(cases)('garbage within %s gives short printable lines', (_, { client, 
     expect(lines.filter((line) => !isPrintable(line) || line.length > 600)).toEqual([]);
     expect(isPrintable(full.replaceAll(/[\n\t]/gu, ''))).toBe(true);
   });
-  fc.assert(property, { numRuns: 30 });
+  await fc.assert(property, { numRuns: 30 });
 });
 
-test('in an unknown protocol, a credential is masked on both sides of a boundary', () => {
+test('in an unknown protocol, a credential is masked on both sides of a boundary', async () => {
   const property = fc.property(sizes, (sizesBytes) => {
     const { full } = send([`login JJJZZZJJJ {"password":"${secret}"} done`], sizesBytes, new Masker(['JJJZZZJJJ']));
     expect(full.replaceAll(/\*+/gu, '*')).toBe('login * {"password":"*"} done');
   });
-  fc.assert(property, { numRuns: 30, examples: [[[1]]] });
+  await fc.assert(property, { numRuns: 30, examples: [[[1]]] });
 });
 
 test('a segment says which part of a message it has', () => {

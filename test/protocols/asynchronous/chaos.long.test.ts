@@ -34,7 +34,7 @@ it.each([
 ])('%j keeps its promises and ends under chaos', async (options) => {
   const parts = { workers: 8, device: { speed: '30000 FLOP/s' }, disk: { save: '30ms' }, chaos };
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 1, max: 1_000_000 }), async (seed) => {
+    fc.property(fc.integer({ min: 1, max: 1_000_000 }), async (seed) => {
       const { broken, of } = await asynchronousRun({
         ...parts,
         seed,

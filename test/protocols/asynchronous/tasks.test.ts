@@ -77,8 +77,8 @@ describe('a step of FedBuff', () => {
     expect(valuesOf(step([1, 1], updates, { exponent: 0 }).weights)).toEqual([8, 1]);
   });
 
-  it('agrees with the reference at any rate of the server, and has the same bits in any order', () => {
-    fc.assert(
+  it('agrees with the reference at any rate of the server, and has the same bits in any order', async () => {
+    await fc.assert(
       fc.property(vector, buffer, fc.constantFrom(0.25, 1, 3), (weights, updates, serverRate) => {
         const more = { strategy: strategyOf('fedavg', {}, 0), serverRate };
         const next = step(weights, entriesOf(updates), more);
@@ -91,9 +91,9 @@ describe('a step of FedBuff', () => {
     );
   });
 
-  it('under FedAdam agrees with the reference over several buffers', () => {
+  it('under FedAdam agrees with the reference over several buffers', async () => {
     const strategy = strategyOf('fedadam', { beta1: 0.9, beta2: 0.99, tau: 0.001 }, 2);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(buffer, { minLength: 2, maxLength: 4 }), (buffers) => {
         let [weight, m, v] = [1, 0, 0];
         let next: Pick<SavedModel, 'weights' | 'state'> = { weights: blobOf([1, 1]), state: null };

@@ -93,9 +93,9 @@ const anyStep = fc.oneof(
   fc.record({ drop: fc.nat() }),
 );
 
-test('the pool behaves as a plain list with the same rules', () => {
+test('the pool behaves as a plain list with the same rules', async () => {
   const reasons = new Set<string | undefined>();
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 12 }),
       fc.array(anyStep, { maxLength: 70, size: 'max' }),

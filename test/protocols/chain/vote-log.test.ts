@@ -40,8 +40,8 @@ const ballots = fc
     vote === 'nullify' ? nullifyBallot(0, view) : { vote, epoch: 0, view, parent: 0, digest },
   );
 
-test('it signs exactly what contradicts no earlier vote and is not pruned, across restarts', () => {
-  fc.assert(
+test('it signs exactly what contradicts no earlier vote and is not pruned, across restarts', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(ballots, fc.boolean(), fc.constantFrom(0, 0, 0, 0, 1, 2)), { size: 'medium' }),
       (requests) => {

@@ -37,7 +37,7 @@ it('a device at the edge of heat does not flap, and an unchanged report is the s
   expect([...new Set(reports)].map(({ duty }) => duty)).toEqual(['serving', 'declining', 'serving']);
 });
 
-it('no report is cheaper than silence, and every serving device is cheaper than one that declines', () => {
+it('no report is cheaper than silence, and every serving device is cheaper than one that declines', async () => {
   const reports = (...duties: DeviceReport['duty'][]) =>
     fc.record({
       duty: fc.constantFrom(...duties),
@@ -46,7 +46,7 @@ it('no report is cheaper than silence, and every serving device is cheaper than 
       isMetered: fc.boolean(),
     });
   const cost = fc.constantFrom(1, 2, 30);
-  fc.assert(
+  await fc.assert(
     fc.property(
       reports('serving'),
       reports('declining', 'leaving'),

@@ -37,9 +37,9 @@ const twoNodes = fc
   });
 
 describe('what two nodes have heard', () => {
-  it('becomes the same by repeating what the other lacks, in frames that fit into a datagram', () => {
+  it('becomes the same by repeating what the other lacks, in frames that fit into a datagram', async () => {
     const repeats = gossipMessages.find(({ kind }) => kind === 'RumoursRepeated')!;
-    fc.assert(
+    await fc.assert(
       fc.property(twoNodes, ([one, other]) => {
         let [learner, rounds] = [other, 0];
         for (; lacksSome(learner, countsOf(one)); rounds += 1) {
@@ -94,8 +94,8 @@ describe('what two nodes have heard', () => {
 });
 
 describe('neighbours', () => {
-  it('are others, as many as were asked for, and all of them where there are no more', () => {
-    fc.assert(
+  it('are others, as many as were asked for, and all of them where there are no more', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 200 }), fc.integer({ min: 1, max: 64 }), fc.nat(), (size, count, dice) => {
         const nodes = names(size);
         const drawn = drawNeighbours(dice, nodes[dice % size]!, nodes, count);

@@ -31,9 +31,9 @@ const rowWith = (value: number, at = 0): Uint8Array =>
   new Uint8Array(new Float32Array(shape.width).fill(value, at, at + 1).buffer);
 
 describe('a payload', () => {
-  it('carries rows in pieces of at most 1 KiB, and is well-formed exactly if they are finite', () => {
+  it('carries rows in pieces of at most 1 KiB, and is well-formed exactly if they are finite', async () => {
     const value = fc.oneof(fc.float(), fc.constantFrom(NaN, Infinity, -Infinity));
-    fc.assert(
+    await fc.assert(
       fc.property(value, fc.nat(shape.width - 1), (one, at) => {
         const rows = [rowWith(1), rowWith(one, at)];
         const payload = payloadOf(rows);

@@ -163,7 +163,7 @@ it('every request is completed with the right tokens under chaos, beside two Byz
     'malformed-activations',
   );
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 1, max: 1_000_000 }), adversaries, async (seed, adversary) => {
+    fc.property(fc.integer({ min: 1, max: 1_000_000 }), adversaries, async (seed, adversary) => {
       const { verdict } = await inferenceRun('scenarios/inference-chaos.yaml', seed, [
         ...larger,
         wrapped(adversary, 1, 5),

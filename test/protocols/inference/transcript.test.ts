@@ -106,9 +106,9 @@ const moves = fc.array(
 );
 
 describe('a transcript', () => {
-  it('releases only the right tokens, convicts no honest server, and comes to its end', () => {
+  it('releases only the right tokens, convicts no honest server, and comes to its end', async () => {
     let convictions = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 4 }), moves, (window, all) => {
         const rig = new Rig(window);
         const { transcript } = rig;

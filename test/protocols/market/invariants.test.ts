@@ -99,7 +99,7 @@ test('every property holds in the story, and applies', () => {
   ).toEqual([]);
 });
 
-test('validators may stop within a block, skip blocks and repeat them', () => {
+test('validators may stop within a block, skip blocks and repeat them', async () => {
   const blocks = Array.from({ length: market.height + 1 }, (_, height) =>
     history.filter(({ data }) => data['height'] === height),
   );
@@ -108,7 +108,7 @@ test('validators may stop within a block, skip blocks and repeat them', () => {
     jump: fc.integer({ min: -4, max: 3 }),
     stopsAfter: fc.nat(60),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(turn, { minLength: 150, maxLength: 250 }), (turns) => {
       const next: Record<string, number> = { [v0]: 1, [v1]: 1 };
       const seen = turns.flatMap(({ node, jump, stopsAfter }) => {

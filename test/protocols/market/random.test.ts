@@ -10,8 +10,8 @@ import { pricesKey } from '../../../src/protocols/market/entries.ts';
 import { callOf, type Pick } from './random-calls.ts';
 import { names, TestMarket } from './test-market.ts';
 
-test.each([1, 2, 3])('random histories of a market of rules %i end with nothing locked', (rules) => {
-  fc.assert(
+test.each([1, 2, 3])('random histories of a market of rules %i end with nothing locked', async (rules) => {
+  await fc.assert(
     fc.property(fc.noShrink(fc.nat()), (seed) => {
       const random = seedrandom(String(seed));
       const pick: Pick = (items) => items[Math.floor(random() * items.length)]!;

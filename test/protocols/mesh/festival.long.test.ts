@@ -10,7 +10,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 it('at the festival the reachable get their messages, and most of them need couriers', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.noBias(fc.nat()), async (seed) => {
+    fc.property(fc.noBias(fc.nat()), async (seed) => {
       const { findings, observations } = await runScenario(largeMesh, { seed, records: historyKinds });
       expect(findings).toEqual([]);
       const history = emptyHistory();

@@ -238,7 +238,7 @@ it('sync sends what a filter lacks, and nothing else', () => {
   expect(hear(holder, right, { ...emptySync(), payload: Uint8Array.of(0, 9, 9) }).rejected).toEqual(['badFilter']);
 });
 
-it('a packet of any type and content, for the phone itself or not, is never shown and crashes nothing', () => {
+it('a packet of any type and content, for the phone itself or not, is never shown and crashes nothing', async () => {
   const target = linked('phone-01');
   const { sender: own } = sentBy(hear(target, left, emptySync(1)), packetTypes.announce)[0]!;
   const packets = fc.record({
@@ -253,7 +253,7 @@ it('a packet of any type and content, for the phone itself or not, is never show
     isResponse: fc.boolean(),
     timestampMs: fc.oneof(fc.nat(999), fc.maxSafeNat()),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(packets, (fields) => {
       expect(hear(target.pass(100), left, { ...post, ...fields }).waiting.saves).toEqual([]);
     }),

@@ -55,12 +55,12 @@ it('no journey leads through a stopped phone or an adversary', () => {
   expect(reachOf(links, [[0, 1, 'world-adversary-started']])).toEqual({});
 });
 
-it('journeys reach the phones that an epidemic reaches second by second', () => {
+it('journeys reach the phones that an epidemic reaches second by second', async () => {
   const link = fc
     .tuple(fc.nat(9), fc.nat(9), fc.integer({ min: 1, max: 45 }), fc.integer({ min: 1, max: 12 }))
     .filter(([a, b]) => a < b)
     .map(([a, b, from, span]): Link => [a, b, from, from + span]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(link, { selector: ([a, b]) => `${a} ${b}`, maxLength: 30, size: 'max' }), (links) => {
       const since = new Map([[0, 10]]);
       for (let second = 10; second + 2 <= 40; second += 1) {

@@ -56,8 +56,8 @@ describe('a packet', () => {
     expect(toHex(encodePacket(routed))).toBe(expected.replaceAll(' ', ''));
   });
 
-  it('is read as it was written, padded or not', () => {
-    fc.assert(
+  it('is read as it was written, padded or not', async () => {
+    await fc.assert(
       fc.property(packets, fc.constantFrom('padded', 'bare'), (packet, padding) => {
         expect(decodePacket(encodePacket(packet, padding))).toEqual(packet);
       }),
@@ -94,8 +94,8 @@ describe('a packet', () => {
     expect(decodePacket(encodePacket(sample).with(at, byte))).toBe(reason);
   });
 
-  it('that is cut short is refused', () => {
-    fc.assert(
+  it('that is cut short is refused', async () => {
+    await fc.assert(
       fc.property(packets, fc.nat(), (packet, cut) => {
         const bytes = encodePacket(packet);
         expect(decodePacket(bytes.subarray(0, cut % bytes.length))).toBeTypeOf('string');
@@ -112,12 +112,12 @@ describe('fragments', () => {
     payload: Uint8Array.from({ length }, (_, at) => at),
   });
 
-  it('fit a frame, and give the packet back in any order', () => {
+  it('fit a frame, and give the packet back in any order', async () => {
     const shuffled = fc.integer({ min: 491, max: 17_000 }).chain((length) => {
       const payloads = payloadsOf(long(length));
       return fc.tuple(fc.constant(long(length)), fc.shuffledSubarray(payloads, { minLength: payloads.length }));
     });
-    fc.assert(
+    await fc.assert(
       fc.property(shuffled, ([packet, payloads]) => {
         expect(Math.max(...framesOf(packet).map(({ length }) => length))).toBeLessThanOrEqual(frameBytesMax);
         let state: Assembled = { assemblies: [] };
@@ -210,17 +210,17 @@ describe('a Golomb–Rice coded set', () => {
     expect(decodeGolombRice(code, 11, 19)).toBeUndefined();
   });
 
-  it('holds every key', () => {
-    fc.assert(
+  it('holds every key', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.maxSafeNat(), { size: 'medium' }), fc.maxSafeNat(), (keys, salt) =>
         keys.every(readFilter(buildFilter(keys, salt), salt)!),
       ),
     );
   });
 
-  it('holds one other key in 1,024, a different one with each salt, in under 12 bits a key', () => {
+  it('holds one other key in 1,024, a different one with each salt, in under 12 bits a key', async () => {
     const keys = Array.from({ length: 500 }, (_, number) => filterKey(shortDigest(Uint8Array.of(number, number >> 8))));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), (salt) => {
         const [first, second] = [salt, salt + 1].map((one) => readFilter(buildFilter(keys, one), one)!);
         const wrong = Array.from({ length: 102_400 }, (_, key) => key).filter(first!);

@@ -23,14 +23,14 @@ function filled(count: number, key = '1.0', start = emptyLog): TagLog {
 }
 
 describe('the log of replay tags', () => {
-  it('refuses exactly the tags that were written before a restart or have come since', () => {
+  it('refuses exactly the tags that were written before a restart or have come since', async () => {
     const tag = fc.record({ key: fc.constantFrom('1.0', '2.0'), number: fc.nat(400) });
     const step = fc.oneof(
       { arbitrary: tag, weight: 60 },
       { arbitrary: fc.constant('write'), weight: 8 },
       fc.constant('restart'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 500, maxLength: 700 }), (steps) => {
         let [log, known, durable] = [emptyLog, new Set<string>(), new Set<string>()];
         const disk: Record<string, Uint8Array> = {};

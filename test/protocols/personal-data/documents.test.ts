@@ -12,8 +12,8 @@ import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../../src/proto
 
 const isTimestamp = Schema.is(Timestamp);
 
-test('timestamps are those of Date, rounded down to seconds', () => {
-  fc.assert(
+test('timestamps are those of Date, rounded down to seconds', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: -86_400e3 * 400, max: Date.UTC(2250, 0) }), (ms) => {
       const text = timestampOf(ms * 1_000);
       expect([text, isTimestamp(text)]).toEqual([new Date(ms).toISOString().replace(/\.\d+/u, ''), true]);
@@ -66,9 +66,9 @@ test('the first revocation stands', () => {
   expect(revokeConsent(revoked, '2026-07-01T00:00:00Z')).toBe(revoked);
 });
 
-test('the text of a manifest for a table is that of the manifest for one person', () => {
+test('the text of a manifest for a table is that of the manifest for one person', async () => {
   const name = fc.stringMatching(/^[A-Za-z0-9][A-Za-z0-9._:@-]{0,20}$/u);
-  fc.assert(
+  await fc.assert(
     fc.property(name, name, name, (subject, dataProduct, purpose) => {
       const format = makeConsentFormatter({ dataProduct, purpose }, (text) =>
         createHash('sha256').update(text).digest('hex'),

@@ -5,9 +5,9 @@ import { swarmInvariants, swarmPhrases } from '../../../src/protocols/swarm/inva
 import { compareRanks, patienceUs, stepsBySpeed, stepsFactorMax } from '../../../src/protocols/swarm/rules.ts';
 
 describe('the rules of a swarm', () => {
-  it('let exactly one of two different states give way', () => {
+  it('let exactly one of two different states give way', async () => {
     const rank = fc.record({ samples: fc.nat(3), digest: fc.constantFrom('a', 'b', 'c') });
-    fc.assert(
+    await fc.assert(
       fc.property(rank, rank, (a, b) => {
         const winners = [compareRanks(a, b), compareRanks(b, a)].filter((order) => order > 0);
         expect(winners).toHaveLength(a.samples === b.samples && a.digest === b.digest ? 0 : 1);
@@ -15,11 +15,11 @@ describe('the rules of a swarm', () => {
     );
   });
 
-  it('divide steps by speed, within bounds', () => {
+  it('divide steps by speed, within bounds', async () => {
     expect([1, 2, 5].map((speed) => stepsBySpeed(80, speed, [1, 2, 5, 0]))).toEqual([30, 60, 150]);
     expect(stepsBySpeed(80, 0, [1, 2])).toBe(80);
     const speed = fc.double({ min: 1e-9, max: 1e15, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(speed, fc.array(speed), (own, others) => {
         const steps = stepsBySpeed(10, own, [own, ...others]);
         return Number.isInteger(steps) && steps >= 1 && steps <= 10 * stepsFactorMax;

@@ -49,8 +49,8 @@ describe('the shared step', () => {
     ).toEqual(near([1.33 + 1.897, 0, 0]));
   });
 
-  it('equals the look-ahead form of Sutskever et al. (2013) in float64', () => {
-    fc.assert(
+  it('equals the look-ahead form of Sutskever et al. (2013) in float64', async () => {
+    await fc.assert(
       fc.property(vector, fc.array(vector, { maxLength: 8 }), (start, means) => {
         const expected = start.map((first, at) => {
           let [position, velocity] = [first, 0];
@@ -66,8 +66,8 @@ describe('the shared step', () => {
     );
   });
 
-  it('equals plain AdamW on the mean gradients', () => {
-    fc.assert(
+  it('equals plain AdamW on the mean gradients', async () => {
+    await fc.assert(
       fc.property(vector, fc.array(vector, { maxLength: 8 }), (start, means) => {
         const expected = start.map((first, at) => {
           let [weight, mean, square] = [first, 0, 0];

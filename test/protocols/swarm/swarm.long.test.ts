@@ -19,7 +19,7 @@ describe('a swarm under chaos', () => {
     [['swarm.aggregate=trimmed-mean', 'swarm.byzantine=1', 'swarm.divideBySpeed=true']],
   ])('keeps its invariants and finishes with one state, with %j', async (overrides) => {
     await fc.assert(
-      fc.asyncProperty(seeds, async (seed) => {
+      fc.property(seeds, async (seed) => {
         const { verdict, of } = await swarmRun('scenarios/swarm-chaos.yaml', seed, [...larger, ...overrides]);
         expect(verdict.findings).toEqual([]);
         expect(of('swarm-finished').length).toBeGreaterThanOrEqual(3);
@@ -32,7 +32,7 @@ describe('a swarm under chaos', () => {
 describe('peers-come-and-go', () => {
   it('replaces three of ten peers in each of two hours, and newcomers take the state from the shares', async () => {
     await fc.assert(
-      fc.asyncProperty(seeds, async (seed) => {
+      fc.property(seeds, async (seed) => {
         const { verdict, of } = await swarmRun(largeSwarm, seed);
         expect(verdict.verdict).toBe('pass');
         const newcomers = [10, 11, 12, 13, 14, 15].map((index) => `swarm-peer-${index}`);

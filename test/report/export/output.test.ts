@@ -13,8 +13,8 @@ import { anyValue } from '../../support/values/json-values.ts';
 const annotationOf = (value: Value): string =>
   Buffer.from(new PerfettoTracks().annotateJson('input', value).output.take()).toString();
 
-it('gives Perfetto the printable JSON of a value, up to 2,000 characters', () => {
-  fc.assert(
+it('gives Perfetto the printable JSON of a value, up to 2,000 characters', async () => {
+  await fc.assert(
     fc.property(anyValue, (value) => {
       const whole = printable(valueToJson(value));
       expect(annotationOf(value)).toContain(

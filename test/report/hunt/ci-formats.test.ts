@@ -24,8 +24,8 @@ root = tree.parse(sys.stdin.buffer).getroot()
 cases = [[case.get('name'), *[[end.tag, end.get('message')] for end in case]] for case in root.iter('testcase')]
 print(json.dumps([root.attrib, cases]))`;
 
-it.skipIf(spawnSync(python, ['-V']).status !== 0)('an XML parser reads every case back (needs Python)', () => {
-  const messages = fc.sample(texts, 100);
+it.skipIf(spawnSync(python, ['-V']).status !== 0)('an XML parser reads every case back (needs Python)', async () => {
+  const messages = await fc.sample(texts, { numRuns: 100 });
   const suite = { name: 'a', wallSeconds: 1, problems: [], skipped: undefined, output: [...messages, '\uFFFF'] };
   const problems = [{ ...problemOf('died'), verdict: 'lost' }, ...messages.map(problemOf)];
   const input = junitText([suite, { ...suite, skipped: 'interrupted' }, { ...suite, problems }]);
@@ -39,8 +39,8 @@ it.skipIf(spawnSync(python, ['-V']).status !== 0)('an XML parser reads every cas
   ]);
 });
 
-it('an annotation is one command with three properties', () => {
-  fc.assert(
+it('an annotation is one command with three properties', async () => {
+  await fc.assert(
     fc.property(texts, (text) => {
       const match = /^::error file=([^,:\n]*),line=7,title=([^,:\n]*)::(.*)$/u.exec(
         annotationLine('a', problemOf(text)),
@@ -50,8 +50,8 @@ it('an annotation is one command with three properties', () => {
   );
 });
 
-it('no other line is a command', () => {
-  fc.assert(
+it('no other line is a command', async () => {
+  await fc.assert(
     fc.property(texts, (text) => {
       expect(`${inertLine(text)}\n${inertJson(text)}`).not.toMatch(/^\s*::|##\[/mu);
       expect(JSON.parse(inertJson(text))).toBe(text);

@@ -68,8 +68,8 @@ describe('traffic', () => {
   });
 });
 
-it('has at most 120 buckets, as narrow as that allows', () => {
-  fc.assert(
+it('has at most 120 buckets, as narrow as that allows', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 864_000_000_000 }), (endUs) => {
       const width = bucketWidthUs(endUs);
       expect(Math.ceil(endUs / width)).toBeLessThanOrEqual(120);

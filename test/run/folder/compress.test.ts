@@ -35,22 +35,25 @@ function readWhole(path: string): Buffer {
 }
 
 describe('a compressed file', () => {
-  it.each([1, blockBytes, 2 * blockBytes + 5])('of %i bytes gives any part of them, and all to gunzip', (length) => {
-    const { plain, path, stored } = writeCompressed(length);
-    expect(existsSync(path)).toBe(false);
-    expect(gunzipSync(readFileSync(stored)).equals(plain)).toBe(true);
+  it.each([1, blockBytes, 2 * blockBytes + 5])(
+    'of %i bytes gives any part of them, and all to gunzip',
+    async (length) => {
+      const { plain, path, stored } = writeCompressed(length);
+      expect(existsSync(path)).toBe(false);
+      expect(gunzipSync(readFileSync(stored)).equals(plain)).toBe(true);
 
-    const source = openRunFile(path);
-    onTestFinished(() => source.close());
-    expect(source.length).toBe(length);
-    const offsets = fc.oneof(fc.nat(length + 9), fc.constantFrom(0, blockBytes - 1, blockBytes, length));
-    fc.assert(
-      fc.property(offsets, offsets, (offset, count) =>
-        plain.subarray(offset, offset + count).equals(source.read(offset, count)),
-      ),
-      { numRuns: 20 },
-    );
-  });
+      const source = openRunFile(path);
+      onTestFinished(() => source.close());
+      expect(source.length).toBe(length);
+      const offsets = fc.oneof(fc.nat(length + 9), fc.constantFrom(0, blockBytes - 1, blockBytes, length));
+      await fc.assert(
+        fc.property(offsets, offsets, (offset, count) =>
+          plain.subarray(offset, offset + count).equals(source.read(offset, count)),
+        ),
+        { numRuns: 20 },
+      );
+    },
+  );
 
   it.each<[string, (bytes: Buffer) => Uint8Array]>([
     ['it is truncated', (bytes) => bytes.subarray(0, -1)],

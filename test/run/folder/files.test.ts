@@ -95,8 +95,8 @@ describe('a journal', () => {
     entry(4, { type: 'Train', message: { model: Uint8Array.of(0, 171), rate: NaN, text: 'line\nbreak ü' } }),
   ];
 
-  it('has the bytes that the general writer gives, since a replay compares them with stored ones', () => {
-    fc.assert(
+  it('has the bytes that the general writer gives, since a replay compares them with stored ones', async () => {
+    await fc.assert(
       fc.property(fc.array(anyValue), (values) => {
         const written = values.map((value, sequence) => entry(sequence, { type: 'Told', value }));
         const path = journalOf(join(temporaryFolder(), 'journal.jsonl'), written);

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { array, assert, constantFrom, property } from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { lockFileName } from '../../../src/live/node/storage/lock.ts';
 import { writeBranchFile } from '../../../src/run/folder/branch-file.ts';
@@ -108,15 +108,15 @@ describe('a run whose place is taken', () => {
     );
   });
 
-  it('is never lost where it cannot be made again, nor a whole one to one that was cut short, whatever came in which order', () => {
+  it('is never lost where it cannot be made again, nor a whole one to one that was cut short, whatever came in which order', async () => {
     const lasting: readonly Kind[] = [
       'crashed with the machine',
       'different the second time',
       'live',
       'live and cut short',
     ];
-    assert(
-      property(array(constantFrom(...(Object.keys(kinds) as Kind[])), { maxLength: 8 }), (order) => {
+    await fc.assert(
+      fc.property(fc.array(fc.constantFrom(...(Object.keys(kinds) as Kind[])), { maxLength: 8 }), (order) => {
         const root = temporaryFolder();
         const made = order.map((kind) => ({ kind, number: stand(new RunPlace(join(root, 'run')), kind) }));
         const there = Object.values(shelf(root)).map((number) => made.find((one) => one.number === number)!.kind);

@@ -99,7 +99,7 @@ async function judged(story: Story) {
 describe('the verdict of a soak', () => {
   it('is flat despite warm-up, noise, faults, a growing disk and a machine that slows down', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(), async (seed) => {
+      fc.property(fc.nat(), async (seed) => {
         expect(await judged({ seed })).toEqual(['flat']);
       }),
       { numRuns: 15 },

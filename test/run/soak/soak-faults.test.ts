@@ -37,9 +37,9 @@ it('draws faults that live nodes can read and suffer', async () => {
   }
 });
 
-it('draws one fault at a time all through the soak, from the seed, and never kills the first node of a role', () => {
+it('draws one fault at a time all through the soak, from the seed, and never kills the first node of a role', async () => {
   const durations = fc.integer({ min: 1, max: 100 }).map((hours) => hours * hourUs);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...shipped), fc.nat(), durations, ({ scenario, registry }, seed, durationUs) => {
       const draw = (from: number) => drawSoakFaults({ ...scenario, seed: from }, registry, durationUs, 90_000_000);
       const faults = draw(seed);

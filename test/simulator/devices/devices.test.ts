@@ -124,7 +124,7 @@ it('a node on the radio has one battery: that of its device, which pays for the 
   ]);
 });
 
-it('a run that is restored from a checkpoint goes on alike', () => {
+it('a run that is restored from a checkpoint goes on alike', async () => {
   const steps = upTo(6).map((index) => ({ afterMs: 700, commands: [task(1.5, `k${index}`), send(b, said(index))] }));
   const faults = [
     fault('sun', { kind: 'surroundings', who: nodes(a), device: { ambient: 45, metered: true }, forUs: 3e6 }, 1e6),
@@ -137,7 +137,7 @@ it('a run that is restored from a checkpoint goes on alike', () => {
     batteryJoules: 50,
     charge: { least: 0.2, most: 1 },
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(9e6), (seed, atUs) => {
       const setting = settingOf(model, { lives: [steps, steps] }, { seed, faults, virtualTimeMaxUs: 10e6 });
       const first = new SimulatedRun(setting);

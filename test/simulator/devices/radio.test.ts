@@ -86,8 +86,8 @@ it.each([
   expect(run.of('world-killed')[0]!.node).toBe('receive' in costs ? b : a);
 });
 
-it('links of walkers come and go within the limits, and the world reports what nodes are told', () => {
-  fc.assert(
+it('links of walkers come and go within the limits, and the world reports what nodes are told', async () => {
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const radio = radioOf({ links: 3, opens: 2, walk: { pause: '5s', slowest: 3, fastest: 5 } });
       const run = simulated({ seed, parts: crowd(20), radio });
@@ -104,13 +104,13 @@ it('links of walkers come and go within the limits, and the world reports what n
   );
 });
 
-it('a walk leads from place to place at its speed', () => {
+it('a walk leads from place to place at its speed', async () => {
   const places = [
     { x: 10, y: 10, radius: 5 },
     { x: 90, y: 90, radius: 5 },
   ];
   const radio = radioOf({ places, walk: { slowest: 2, fastest: 2 } });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const leg = nextLeg(radio, firstLeg(radio, seedKey(seed, 0)), seedKey(seed, 1));
       for (const point of [leg.from, leg.to]) {
@@ -122,10 +122,10 @@ it('a walk leads from place to place at its speed', () => {
   );
 });
 
-it('the grid finds the points that a search of all finds', () => {
+it('the grid finds the points that a search of all finds', async () => {
   const coordinate = fc.integer({ min: -50, max: 100 });
   const points = fc.array(fc.record({ x: coordinate, y: coordinate }), { minLength: 1, size: 'medium' });
-  fc.assert(
+  await fc.assert(
     fc.property(points, fc.integer({ min: 1, max: 60 }), (all, range) => {
       const near = upTo(all.length).filter(
         (index) => index > 0 && squaredDistance(all[0]!, all[index]!) <= range * range,

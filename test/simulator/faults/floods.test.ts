@@ -8,7 +8,7 @@ import { simulate } from '../../support/simulations/simulate.ts';
 describe('all ten floods at once', () => {
   it('leave honest peers 95 % of their service, and less than half without the guard', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 1e6 }), async (seed) => {
+      fc.property(fc.integer({ min: 1, max: 1e6 }), async (seed) => {
         expect(await serviceOf(seed)).toBeGreaterThanOrEqual(0.95);
         expect(await serviceOf(seed, 'network.guarded=false')).toBeLessThan(0.5);
       }),

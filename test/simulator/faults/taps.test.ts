@@ -143,7 +143,7 @@ describe('an idle tap', () => {
     },
   );
 
-  it('leaves the trace the same when it is checkpointed while frames are being overheard', () => {
+  it('leaves the trace the same when it is checkpointed while frames are being overheard', async () => {
     const setting = withTap('allHonest', environment);
     const whole = simulated(setting).hashes();
     const endsTheSame = fc.property(fc.integer({ min: 1, max: 150 }), (cutAt) => {
@@ -154,7 +154,7 @@ describe('an idle tap', () => {
       second.finish();
       expect(second.hashes()).toEqual(whole);
     });
-    fc.assert(endsTheSame, { numRuns: 25 });
+    await fc.assert(endsTheSame, { numRuns: 25 });
   });
 });
 
@@ -176,14 +176,14 @@ describe('a training with adversaries', () => {
     ['twins of workers', story('twins', liars)],
   ];
 
-  it.each(stories)('%s: cut in two at any moment, it ends as it would have', (_, simulation) => {
+  it.each(stories)('%s: cut in two at any moment, it ends as it would have', async (_, simulation) => {
     const whole = simulate(simulation);
     expect(Object.values(whole.faultHits)[0]).toBeGreaterThan(0);
     const endsTheSame = fc.property(fc.integer({ min: 1, max: whole.inputs - 1 }), (restoreAfter) => {
       const { trace, inputs } = simulate({ ...simulation, restoreAfter });
       expect({ trace, inputs }).toEqual({ trace: whole.trace, inputs: whole.inputs });
     });
-    fc.assert(endsTheSame, { numRuns: 4 });
+    await fc.assert(endsTheSame, { numRuns: 4 });
   });
 
   it.each([stories[0]!, stories[2]!])('%s: stepped twice each time, it gives the same', (_, simulation) => {

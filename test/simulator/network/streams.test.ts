@@ -28,7 +28,7 @@ describe('streams', () => {
     expect(run.numbersAt(listener, 'Said')).toEqual([0, 1, 9]);
   });
 
-  test('each channel keeps its order under loss, delay, holds and cuts', () => {
+  test('each channel keeps its order under loss, delay, holds and cuts', async () => {
     let stalled = 0;
     const keepsOrder = fc.property(
       fc.integer({ min: 0, max: 1_000_000 }),
@@ -76,7 +76,7 @@ describe('streams', () => {
         stalled += run.fates('stalled').length;
       },
     );
-    fc.assert(keepsOrder, { numRuns: 12 });
+    await fc.assert(keepsOrder, { numRuns: 12 });
     expect(stalled).toBeGreaterThan(0);
   });
 

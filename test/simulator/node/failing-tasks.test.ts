@@ -76,9 +76,9 @@ describe('a task of a node whose device fails', () => {
 });
 
 describe('the draw of a task', () => {
-  test('is its own: a weaker fault fails a subset, and a task that is taken away changes no other', () => {
+  test('is its own: a weaker fault fails a subset, and a task that is taken away changes no other', async () => {
     const chances = fc.tuple(fc.integer({ min: 1, max: 99 }), fc.integer({ min: 1, max: 99 }));
-    fc.assert(
+    await fc.assert(
       fc.property(chances, fc.nat({ max: 199 }), fc.nat({ max: 1_000 }), ([one, other], gone, seed) => {
         const [weak, strong] = [Math.min(one, other) / 100, Math.max(one, other) / 100];
         const stronger = failedOf(runOf([flaky(strong)], keys, seed));

@@ -212,7 +212,7 @@ describe('a disk', () => {
     expect({ removed, revisions }).toEqual({ removed: {}, revisions: { 'key-2': 2 } });
   });
 
-  test('keeps its promises at whatever moment the node dies', () => {
+  test('keeps its promises at whatever moment the node dies', async () => {
     const moments = [
       fc.integer({ min: 0, max: 1e6 }),
       fc.integer({ min: 100_000, max: 400_000 }),
@@ -233,6 +233,6 @@ describe('a disk', () => {
       const run = kept({ lives: [[busy, again], [again], [again]] }, { seed, disk: slowDisk, faults });
       expect(run.inputsOf(keeper, 'start')).toHaveLength(3);
     });
-    fc.assert(keeps, { numRuns: 25 });
+    await fc.assert(keeps, { numRuns: 25 });
   });
 });

@@ -26,9 +26,9 @@ export const findingsOf = ({ found }: Exploration<unknown>): readonly string[] =
   found.map(({ property, kind }) => `${kind}: ${property}`).sort();
 
 /** Explores `numRuns` programs with and without reduction; gives the number of states that it saved. */
-export function holdReduction(Order: Explorer, numRuns: number): number {
+export async function holdReduction(Order: Explorer, numRuns: number): Promise<number> {
   let saved = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(programs, (program) => {
       const model = programModel(program);
       const [whole, reduced] = [exploreAll(Order, model, false), exploreAll(Order, model, true)];
@@ -44,9 +44,9 @@ export function holdReduction(Order: Explorer, numRuns: number): number {
 }
 
 /** The same for programs of interchangeable processes, with symmetry, and with both; gives what both saved. */
-export function holdBoth(Order: Explorer, numRuns: number): number {
+export async function holdBoth(Order: Explorer, numRuns: number): Promise<number> {
   let saved = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(programs, (program) => {
       const model = interchangeableModel(program);
       const whole = exploreAll(Order, model, false);

@@ -153,7 +153,7 @@ describe.skipIf(!hasSshKeygen)('signatures of ssh-keygen (needs ssh-keygen)', ()
     });
   });
 
-  test('no signature with a changed, missing or added byte is accepted', () => {
+  test('no signature with a changed, missing or added byte is accepted', async () => {
     const { release, keyFile } = signedRelease();
     const [key, message] = [publicKeyIn(readFileSync(keyFile, 'utf8'))!, readFileSync(join(release, 'manifest.json'))];
     const [begin, body, end] = readFileSync(join(release, 'manifest.json.sig'), 'utf8').split(/(?<=-)\n|\n(?=-)/u);
@@ -161,7 +161,7 @@ describe.skipIf(!hasSshKeygen)('signatures of ssh-keygen (needs ssh-keygen)', ()
     const accepts = (bytes: number[]): boolean =>
       isSignedBy(key, 'orrery-release', message, `${begin}\n${Buffer.from(bytes).toString('base64')}\n${end}`);
     expect(accepts(blob)).toBe(true);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(blob.length - 1),
         fc.integer({ min: 1, max: 255 }),

@@ -12,8 +12,8 @@ test('the scenario passes with seed 1', async () => {
   assert.deepEqual({ verdict, findings }, { verdict: 'pass', findings: [] });
 });
 
-test('the server counts on when it restarts between requests', () => {
-  fc.assert(
+test('the server counts on when it restarts between requests', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.boolean()), (restarts) => {
       const actor = actorHarness(server);
       for (const [index, restart] of restarts.entries()) {

@@ -12,8 +12,8 @@ test('the scenario passes with seed 1', async () => {
   assert.deepEqual({ verdict, findings }, { verdict: 'pass', findings: [] });
 });
 
-test('deposits add up, and a late copy of the first one changes nothing', () => {
-  fc.assert(
+test('deposits add up, and a late copy of the first one changes nothing', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(1_000), { minLength: 2 }), (amounts) => {
       const account = amounts.reduce((before, amount, index) => credit(before, index + 1, amount), emptyAccount);
       assert.equal(

@@ -18,13 +18,13 @@ const tables = fc
   .array(fc.tuple(fc.nat(60), fc.nat(2)), { maxLength: 80, size: 'max' })
   .map((pairs): Table => new Map(pairs.map(([key, value]) => [`key-${key}`, value])));
 
-test.each(Object.entries(forms))('exactly the differing keys are changes: %s', (_, form) => {
+test.each(Object.entries(forms))('exactly the differing keys are changes: %s', async (_, form) => {
   const property = fc.property(tables, tables, (old, now) => {
     const keys = [...new Set([...old.keys(), ...now.keys()])].filter((key) => old.get(key) !== now.get(key));
     const expected = keys.map((key) => ({ path: ['table', key], before: old.get(key), after: now.get(key) }));
     expect(changesBetween({ table: form(old) }, { table: form(now) })).toEqual(expected);
   });
-  fc.assert(property, { numRuns: 25 });
+  await fc.assert(property, { numRuns: 25 });
 });
 
 test('a change of one item is one change, in a queue and in a large list', () => {

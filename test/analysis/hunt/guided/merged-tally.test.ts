@@ -22,9 +22,9 @@ function reportOf(met: readonly number[]) {
   return { tally, situations: met.slice(-1), processorSeconds: 0 };
 }
 
-test('lanes add up, even if their reports come again', () => {
+test('lanes add up, even if their reports come again', async () => {
   const lanes = fc.array(fc.array(fc.nat(12), { minLength: 1 }), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(lanes, (runsByLane) => {
       const merged = new MergedTally();
       for (const [lane, met] of runsByLane.entries()) {

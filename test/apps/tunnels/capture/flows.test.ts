@@ -116,20 +116,15 @@ describe('files', () => {
       maxLength: 6,
     });
     await fc.assert(
-      fc.asyncProperty(
-        files,
-        changes,
-        fc.option(fc.nat(600), { nil: undefined, freq: 2 }),
-        async (file, edits, length) => {
-          const bytes = Buffer.from(file);
-          for (const [place, value] of edits) bytes[place % bytes.length] = value;
-          const readers = [read, async (loose: Buffer) => looseHellos(loose).map(fingerprintsOf)];
-          const results = await Promise.allSettled(readers.map((reader) => reader(bytes.subarray(0, length))));
-          expect(
-            results.filter((result) => result.status === 'rejected' && !(result.reason instanceof Malformed)),
-          ).toEqual([]);
-        },
-      ),
+      fc.property(files, changes, fc.option(fc.nat(600), { nil: undefined, freq: 2 }), async (file, edits, length) => {
+        const bytes = Buffer.from(file);
+        for (const [place, value] of edits) bytes[place % bytes.length] = value;
+        const readers = [read, async (loose: Buffer) => looseHellos(loose).map(fingerprintsOf)];
+        const results = await Promise.allSettled(readers.map((reader) => reader(bytes.subarray(0, length))));
+        expect(
+          results.filter((result) => result.status === 'rejected' && !(result.reason instanceof Malformed)),
+        ).toEqual([]);
+      }),
       { numRuns: 600 },
     );
   });
@@ -187,7 +182,7 @@ describe('TCP', () => {
       return disordered<[number, Buffer]>([...cut(stream, inSegments), [100, stream.subarray(100, 900)]]);
     });
     await fc.assert(
-      fc.asyncProperty(segments, fc.constantFrom(0, 0x7fff_ff00, 0xffff_ff00), async (pieces, first) => {
+      fc.property(segments, fc.constantFrom(0, 0x7fff_ff00, 0xffff_ff00), async (pieces, first) => {
         const syn = tcpPacket(client, server, first, hex(''), tcpFlags.syn);
         const found = await readPackets(
           syn,
@@ -305,7 +300,7 @@ describe('QUIC', () => {
   test('CRYPTO frames may be scattered over packets, among other frames', async () => {
     const frames = places.chain((at) => disordered(cut(chromium.subarray(5), at)));
     await fc.assert(
-      fc.asyncProperty(frames, fc.constantFrom(1, version2), async (pieces, version) => {
+      fc.property(frames, fc.constantFrom(1, version2), async (pieces, version) => {
         const others = hex('00 01 02 05000100 0000 03 00000000 010203');
         const packets = pieces.map(([at, bytes], number) =>
           initialPacket(joined(others, cryptoFrame(at, bytes)), { version, number }),
@@ -344,7 +339,7 @@ describe('QUIC', () => {
     });
     const bytes = fc.array(fc.oneof(fc.constantFrom(0, 1, 2, 3, 6, 255), fc.nat(255)), { maxLength: 30 });
     await fc.assert(
-      fc.asyncProperty(bytes, async (frames) => {
+      fc.property(bytes, async (frames) => {
         expect(
           (await readPackets(udpPacket(client, server, initialPacket(Buffer.from(frames))))).gaps.length,
         ).toBeLessThan(3);

@@ -63,8 +63,8 @@ test.each([
   expect(served.refusals).toEqual([]);
 });
 
-test('every question fits a legal name in every zone', () => {
-  fc.assert(
+test('every question fits a legal name in every zone', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 100 }), fc.nat(200), fc.nat(0xff_ff_ff_ff), (zoneLength, size, number) => {
       const anyZone = `${'z'.repeat(49)}.${'z'.repeat(50)}`.slice(0, zoneLength).replace(/\.$/u, 'z');
       const data = randomBytes(Math.min(size, questionDataBytes(anyZone)));

@@ -51,15 +51,15 @@ test.each([
   '0000 ff ffffffffff01',
 ])('the field section %s is refused', (section) => expect(() => decodeFields(hex(section))).toThrow(Http3Error));
 
-test('any fields come back, and any bytes are fields or a named error', () => {
+test('any fields come back, and any bytes are fields or a named error', async () => {
   const name = fc.oneof(fc.constantFrom('cookie', 'user-agent'), fc.string());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(name, fc.string({ maxLength: 300, size: 'max' })), { maxLength: 4 }), (fields) => {
       expect(decodeFields(encodeFields(fields))).toEqual(fields);
     }),
     { numRuns: 30 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       try {
         decodeFields(Buffer.of(0, 0, ...bytes));

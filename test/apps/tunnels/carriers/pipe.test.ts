@@ -23,7 +23,7 @@ test('any writes, shaped in any sizes and cut anywhere, arrive as written; a mis
   const sizes = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1 });
   const anyWrites = fc.array(fc.uint8Array({ maxLength: 50 }));
   await fc.assert(
-    fc.asyncProperty(anyWrites, sizes, sizes, fc.boolean(), async (writes, plan, cuts, isCut) => {
+    fc.property(anyWrites, sizes, sizes, fc.boolean(), async (writes, plan, cuts, isCut) => {
       const messages: Buffer[] = [];
       let turn = 0;
       const shaper: Shaper = {

@@ -42,9 +42,9 @@ function converse(carrier: CarrierName, seed: number, waitingBytes: number, orde
   return plans;
 }
 
-test('the ends of mimic never both wait, and their plans do not depend on the data', () => {
+test('the ends of mimic never both wait, and their plans do not depend on the data', async () => {
   const orders = fc.array(fc.boolean(), { minLength: 100, maxLength: 100 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...carrierNames), fc.nat(), orders, (carrier, seed, order) => {
       const plans = converse(carrier, seed, 0, order);
       expect(converse(carrier, seed, 100_000, order)).toEqual(plans);

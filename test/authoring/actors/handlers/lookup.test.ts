@@ -13,7 +13,7 @@ const tableOf = (changes: readonly (readonly [string, number | undefined])[]): L
 
 test.each([32, 700])(
   'a table of up to %i names agrees with a Map, and its shape follows from its contents',
-  (names) => {
+  async (names) => {
     const change = fc.tuple(fc.nat(names).map(String), fc.option(fc.nat(), { nil: undefined, freq: 2 }));
     const agrees = fc.property(fc.array(change, { minLength: 2 * names }), (changes) => {
       const table = tableOf(changes);
@@ -22,6 +22,6 @@ test.each([32, 700])(
       expect([countLookupEntries(table), listLookupEntries(table).length]).toEqual([model.size, model.size]);
       expect(table).toEqual(tableOf([...model].toReversed()));
     });
-    fc.assert(agrees, { numRuns: Math.ceil(1_500 / names) });
+    await fc.assert(agrees, { numRuns: Math.ceil(1_500 / names) });
   },
 );

@@ -76,7 +76,7 @@ test.each([counter, replicated])('a run carries them, and faults and measures re
   expect([5, 10]).toContain(run.measures['total']);
 });
 
-test('the harness takes and shows them', () => {
+test('the harness takes and shows them', async () => {
   const sums = new Map([['payer-00', 2n ** 80n]]);
   const actor = actorHarness(counter).hear('payer-00', { kind: 'Add', client: 'payer-00', amount: 2n ** 80n });
   expect(actor.saved().sent).toEqual([{ to: 'payer-00', message: { kind: 'Sums', sums } }]);
@@ -84,7 +84,7 @@ test('the harness takes and shows them', () => {
   const other = { kind: 'Other', names: { $rich: 'BigInt', digits: '1' }, floats: Float32Array.of(1) };
   expect(actor.hear('payer-00', other).sent[0]!.message).toEqual(other);
   const drawn = messagesOf(tally, { fields: { names: fc.constant({}) } });
-  fc.assert(
+  await fc.assert(
     fc.property(drawn, (message) => actor.hear('payer-00', message).refusals.length === 0),
     { numRuns: 20 },
   );

@@ -62,7 +62,7 @@ test("a chart's save of __proto__ fails as a whole", () => {
   ).toMatchObject({ key: 'a', changes: [], refused: 'reservedKey' });
 });
 
-test('a ticket has the lowest free number, and finds its own save', () => {
+test('a ticket has the lowest free number, and finds its own save', async () => {
   let saving: PendingSaves = {};
   const slots: (number | undefined)[] = [];
   const end = (slot: number): void => {
@@ -71,7 +71,7 @@ test('a ticket has the lowest free number, and finds its own save', () => {
     saving = ended?.saving ?? saving;
     slots[slot] = undefined;
   };
-  for (const [value, draw] of fc.sample(fc.noBias(fc.nat(5_000)), 1_600).entries()) {
+  for (const [value, draw] of (await fc.sample(fc.noBias(fc.nat(5_000)), { numRuns: 1_600 })).entries()) {
     const slot = [...slots, undefined].indexOf(undefined);
     const begun = withSave(saving, 8, { value, commands: [] });
     expect(begun.ticket).toBe(`save-${slot + 1}`);

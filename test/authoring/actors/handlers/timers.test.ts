@@ -34,7 +34,7 @@ const clock = role('clock', {
 
 const order = (verb: string, name: string, ms: number) => ['peer-00', { kind: 'Do', verb, name, ms }] as const;
 
-test('each name has its own deadline, period and payload, and leaves nothing when it ends', () => {
+test('each name has its own deadline, period and payload, and leaves nothing when it ends', async () => {
   const step = fc.tuple(fc.constantFrom(...verbs), fc.constantFrom(...names), fc.integer({ min: 1, max: 6 }));
   const agrees = fc.property(fc.array(step, { minLength: 25 }), (steps) => {
     const actor = actorHarness(clock);
@@ -54,7 +54,7 @@ test('each name has its own deadline, period and payload, and leaves nothing whe
     for (const [name, { verb }] of model) if (verb === 'every') actor.hear(...order('cancel', name, 0));
     expect([actor.pass(6).context, actor.timers]).toEqual([first, []]);
   });
-  fc.assert(agrees, { numRuns: 15 });
+  await fc.assert(agrees, { numRuns: 15 });
 });
 
 test('a finished node has no timers', () => {

@@ -11,6 +11,7 @@ import { builtinRoles } from '../../../../src/actors/registry.ts';
 import { CountSchema, NodeIdSchema } from '../../../../src/authoring/protocols/message-definitions.ts';
 import { makeValidator } from '../../../../src/authoring/protocols/schemas/acceptance.ts';
 import { usesBeforeGeneration } from '../../../../src/kernel/compiling/generated-code.ts';
+import { checkProperty } from '../../../../src/testing/check-property.ts';
 import { nearMissesOf } from '../../../../src/testing/hostile-values.ts';
 import { valuesOf } from '../../../../src/testing/schema-arbitrary.ts';
 import { alteredFrom } from '../../../support/values/altered-values.ts';
@@ -112,17 +113,17 @@ const kinds = [...new Map(shipped.map((definition) => [definition.kind, definiti
 const messageWith = (part: Schema.Top) => Schema.Struct({ kind: Schema.Literal('Any'), part }) as MessageSchema;
 
 describe('what arrives is accepted as effect accepts it', () => {
-  it.each(smallSchemas.map((part, index) => [index, part] as const))('by small schema %i', (_, part) => {
+  it.each(smallSchemas.map((part, index) => [index, part] as const))('by small schema %i', async (_, part) => {
     const schema = messageWith(part);
-    fc.assert(sameVerdicts(makeValidator(schema), schema), { numRuns: 200 });
+    await fc.assert(sameVerdicts(makeValidator(schema), schema), { numRuns: 200 });
   });
 
-  it('whatever the schema is, before and after its check is generated', () => {
+  it('whatever the schema is, before and after its check is generated', async () => {
     const cases = anySchema.chain((part) => {
       const schema = messageWith(part);
       return fc.tuple(fc.constant(schema), fc.array(candidatesFor(schema), { minLength: 20, maxLength: 20 }));
     });
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ([schema, values]) => {
         const accepts = makeValidator(schema);
         const agrees = () => values.every((value) => isSameVerdict(accepts, schema, value));
@@ -134,9 +135,12 @@ describe('what arrives is accepted as effect accepts it', () => {
     );
   });
 
-  it.each(kinds.map((definition) => [definition.kind, definition] as const))('%s', (_, { accepts, schema, exact }) => {
-    fc.assert(sameVerdicts(accepts, schema, exact), { numRuns: 200 });
-  });
+  it.each(kinds.map((definition) => [definition.kind, definition] as const))(
+    '%s',
+    async (_, { accepts, schema, exact }) => {
+      await fc.assert(sameVerdicts(accepts, schema, exact), { numRuns: 200 });
+    },
+  );
 
   it('where a field has a name that is not like others', () => {
     const round = Symbol('round');
@@ -184,8 +188,8 @@ describe('what arrives is accepted as effect accepts it', () => {
       makeValidator(Schema.Struct({ ...fields, from: Schema.Array(Schema.String).check(Schema.isMaxLength(3)) })),
     ],
     ['a message without a field', makeValidator(Schema.Struct({ ...fields, round: Schema.optionalKey(CountSchema) }))],
-  ])('and these tests would notice if it let through %s', (_, wrong) => {
-    expect(fc.check(sameVerdicts(wrong, Schema.Struct(fields)), { numRuns: 5_000 }).failed).toBe(true);
+  ])('and these tests would notice if it let through %s', async (_, wrong) => {
+    expect((await checkProperty(sameVerdicts(wrong, Schema.Struct(fields)), { numRuns: 5_000 })).failed).toBe(true);
   });
 });
 

@@ -166,7 +166,7 @@ describe('a journal', () => {
     expect(end.torn).toContain('4096 bytes from there on are not read');
   });
 
-  it('yields only what was appended, in order, whatever was cut off and changed', () => {
+  it('yields only what was appended, in order, whatever was cut off and changed', async () => {
     const path = newPath();
     const values = fc.array(
       fc.oneof(fc.integer(), fc.string({ unit: 'grapheme' }), fc.uint8Array({ maxLength: 400 })),
@@ -189,7 +189,7 @@ describe('a journal', () => {
       const untouched = endsOf(entries).filter((end) => end <= firstChange).length - 1;
       expect(found.length).toBeGreaterThanOrEqual(untouched);
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 
   it('is told from other files, and from journals of another version', () => {

@@ -151,7 +151,7 @@ describe('a file of records', () => {
         values,
       );
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 });
 

@@ -16,16 +16,16 @@ const frames = fc.record(
 );
 
 describe('an envelope', () => {
-  it('says what was put into it', () => {
-    fc.assert(
+  it('says what was put into it', async () => {
+    await fc.assert(
       fc.property(frames, (frame) => {
         expect(decodeEnvelope(encodeEnvelope(frame))).toEqual(frame);
       }),
     );
   });
 
-  it('has one way of being written', () => {
-    fc.assert(
+  it('has one way of being written', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const frame = decodeEnvelope(bytes);
         expect(frame === undefined ? bytes : encodeEnvelope(frame)).toEqual(bytes);
@@ -33,8 +33,8 @@ describe('an envelope', () => {
     );
   });
 
-  it('gives other words or none when a byte is flipped, and never an error', () => {
-    fc.assert(
+  it('gives other words or none when a byte is flipped, and never an error', async () => {
+    await fc.assert(
       fc.property(frames, fc.nat(), fc.integer({ min: 1, max: 255 }), (frame, at, change) => {
         const envelope = encodeEnvelope(frame);
         envelope[at % envelope.length]! ^= change;

@@ -55,7 +55,7 @@ it('reads pieces from chunks of any length', async () => {
   const anyPieces = fc.array(fc.uint8Array({ maxLength: 300, size: 'max' }), { maxLength: 4 });
   const anyLengths = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 });
   await fc.assert(
-    fc.asyncProperty(anyPieces, anyLengths, async (drawn, lengths) => {
+    fc.property(anyPieces, anyLengths, async (drawn, lengths) => {
       const pieces = [new Uint8Array(0), ...drawn, new Uint8Array(0)];
       expect(await readPieces(split(joinPieces(pieces), lengths), 300)).toEqual(pieces.map(hex));
     }),

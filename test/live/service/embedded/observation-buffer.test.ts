@@ -5,7 +5,7 @@ import { ObservationBuffer } from '../../../../src/live/service/embedded/observa
 
 test('a reader gets all from its place on, or is told how many it has missed', async () => {
   const sizes = fc.array(fc.nat(150), { minLength: 1 });
-  const property = fc.asyncProperty(sizes, fc.nat(), async (lengths, place) => {
+  const property = fc.property(sizes, fc.nat(), async (lengths, place) => {
     const all = lengths.map((length, number) => ({ number, text: 'x'.repeat(length) }));
     const buffer = new ObservationBuffer(4, 140);
     for (const observation of all) buffer.add(observation);

@@ -131,7 +131,7 @@ test('a site must prove a key that no node has had, and a committee keeps its ma
   expect(() => removeMember(second, 'hub-01', registrar)).toThrow('1 of 2 are no majority');
 });
 
-test('nodes on either side of a fork accept the roster that joins the two', () => {
+test('nodes on either side of a fork accept the roster that joins the two', async () => {
   const fates = fc.array(fc.constantFrom('invited', 'removed', 7, 8), { maxLength: 4 });
   const after = (history: readonly (string | number)[]): SignedRoster =>
     history.reduce<SignedRoster>((roster, fate) => {
@@ -142,7 +142,7 @@ test('nodes on either side of a fork accept the roster that joins the two', () =
       const next = withEntries(roster, [entry], registrar);
       return fate === 'removed' ? removeMember(next, entry.id, registrar) : next;
     }, first);
-  fc.assert(
+  await fc.assert(
     fc.property(fates, fates, (one, other) => {
       const sides = [after(one), after(other)] as const;
       const joined = reconcileRosters(...sides, registrar);

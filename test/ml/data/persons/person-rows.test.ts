@@ -39,10 +39,10 @@ const areDisjoint = (sets: readonly Set<number>[]): boolean =>
   new Set(sets.flatMap((set) => [...set])).size === sets.reduce((sum, { size }) => sum + size, 0);
 
 describe('the split', () => {
-  test('keeps each person on one side under any spelling, and every class in training', () => {
+  test('keeps each person on one side under any spelling, and every class in training', async () => {
     const spellings = [(who: number) => `P-${who}`, (who: number) => `p00${who}`];
     const visit = fc.tuple(fc.nat(29), fc.constantFrom(...spellings), fc.constantFrom(...'aaabbc'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(visit, { minLength: 60, maxLength: 120 }), fc.nat(), (drawn, seed) => {
         const visits = [...drawn.map(([who, spell, y]): Visit => [spell(who), who, y]), ...visitsOf(10, 2, 30)];
         const { train, test: tested } = load([csvOf(visits)], {}, seed);

@@ -6,6 +6,7 @@ import { DatasetRefused } from '../../../../src/ml/data/dataset.ts';
 import { findConsentColumns, toSearchedFile } from '../../../../src/ml/data/persons/column-search.ts';
 import { screenRows } from '../../../../src/ml/data/persons/row-screening.ts';
 import { openTableFile } from '../../../../src/ml/data/table/table-file.ts';
+import { checkProperty } from '../../../../src/testing/check-property.ts';
 import { file } from '../site-files.ts';
 
 type Table = { readonly names: readonly string[]; readonly rows: readonly (readonly string[])[] };
@@ -242,8 +243,8 @@ const othersKeepTheirFate = (isPrivate: boolean) =>
     expect(findFateOfOthers({ names, rows: [...oddRows, ...rows] }, isPrivate)).toEqual(fate);
   });
 
-test("under privacy, one person's cells change neither another person's fate nor whether the table is refused", () => {
-  fc.assert(othersKeepTheirFate(true), { numRuns: 600 });
+test("under privacy, one person's cells change neither another person's fate nor whether the table is refused", async () => {
+  await fc.assert(othersKeepTheirFate(true), { numRuns: 600 });
   // The same tables do show such a dependence where it is allowed.
-  expect(fc.check(othersKeepTheirFate(false), { numRuns: 600, endOnFailure: true }).failed).toBe(true);
+  expect((await checkProperty(othersKeepTheirFate(false), { numRuns: 600, endOnFailure: true })).failed).toBe(true);
 });

@@ -157,9 +157,9 @@ test('every altered header or body is refused', () => {
   expect(chain.block([], [], 1).block.header).toMatchObject({ epoch: 1, view: 1 });
 });
 
-test('any action that passes its schema is executed or refused in one word', () => {
+test('any action that passes its schema is executed or refused in one word', async () => {
   const chain = new TestChain({ balance: `${2n ** 250n}` });
-  fc.assert(
+  await fc.assert(
     fc.property(valuesOf(ActionSchema), (action) => {
       const transaction = chain.transaction(v2, action);
       const refusal = admissionRefusal(chain.ledger, transaction);

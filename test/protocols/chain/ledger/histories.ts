@@ -152,10 +152,10 @@ function play(chain: TestChain, oracle: Oracle, scale: bigint, { moves, accused,
 }
 
 /** Checks some histories, and returns the types of the transactions and the kinds of the events in them. */
-export function checkHistories(numRuns: number, blocks: number): Set<string> {
+export async function checkHistories(numRuns: number, blocks: number): Promise<Set<string>> {
   const seen = new Set<string>();
   const history = fc.array(fc.noBias(blockOfNumbers), { minLength: blocks, maxLength: blocks });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(1n, 10n ** 18n), history, (scale, numbers) => {
       const [stakePerPower, minimumStake, staked, balance] = [3n, 1_000n, 10_000n, 60_000n].map(
         (amount) => `${amount * scale}`,

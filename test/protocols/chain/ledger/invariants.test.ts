@@ -97,12 +97,12 @@ test('the story fulfils every phrase, and makes every kind of event of a block w
   expect(new Set(['genesis-account', ...history.map(({ kind }) => kind)])).toEqual(new Set(kinds));
 });
 
-test('validators may stop within a block, skip heights, and repeat them in any order', () => {
+test('validators may stop within a block, skip heights, and repeat them in any order', async () => {
   const parts = fc.array(fc.tuple(fc.nat(chain.height), fc.nat(20), fc.constantFrom(v0, v1)), {
     maxLength: 60,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(parts, (chosen) => {
       const seen = chosen.flatMap(([height, count, node]) =>
         history

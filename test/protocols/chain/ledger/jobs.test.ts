@@ -148,8 +148,8 @@ describe('reputation', () => {
     expect(decayed({ score: 1_000, at: 0 }, Math.round(days * day), parameters).score).toBe(score);
   });
 
-  test('decays alike in one step or in many', () => {
-    fc.assert(
+  test('decays alike in one step or in many', async () => {
+    await fc.assert(
       fc.property(fc.nat(1_000), fc.nat(day), fc.array(fc.nat(20 * day)), (score, at, steps) => {
         const stepped = steps.reduce((entry, step) => decayed(entry, entry.at + step, parameters), { score, at });
         expect(stepped).toEqual(decayed({ score, at }, stepped.at, parameters));

@@ -5,8 +5,8 @@ import { dataEventWords } from '../../../../src/protocols/market/data-leases/eve
 import { marketEventWords } from '../../../../src/protocols/market/events.ts';
 import { actionTypes, checkHistories } from './histories.ts';
 
-test('the books of many random histories match those of an oracle', () => {
-  const seen = checkHistories(80, 60);
+test('the books of many random histories match those of an oracle', async () => {
+  const seen = await checkHistories(80, 60);
   const kinds = Object.keys(eventWords).filter((kind) => !(kind in marketEventWords || kind in dataEventWords));
   // The genesis of these histories allows no pause and no new vote key. pause.test.ts and vote-keys.test.ts cover those.
   const absent = ['chain-paused', 'chain-resumed', 'genesis-account', 'turns-shared', 'vote-key-replaced'];

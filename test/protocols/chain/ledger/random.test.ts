@@ -4,7 +4,7 @@
 import { expect, test } from 'vitest';
 import { actionTypes, checkHistories } from './histories.ts';
 
-test('the books of random histories match those of an oracle', () => {
-  const seen = checkHistories(10, 40);
+test('the books of random histories match those of an oracle', async () => {
+  const seen = await checkHistories(10, 40);
   expect(actionTypes.filter((type) => !seen.has(type))).toEqual([]);
 });

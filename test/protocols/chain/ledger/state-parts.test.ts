@@ -33,8 +33,8 @@ function read(...trees: StateTree[]) {
 const keysIn = (parts: StateTreePart[]): string[] => parts.flatMap(({ entries }) => entries.map(({ key }) => key));
 const anySizes = fc.array(fc.constantFrom(1, 10, 100, 20_000), { maxLength: 30, size: 'max' });
 
-test('the parts hold each entry once, and fit into a frame', () => {
-  fc.assert(
+test('the parts hold each entry once, and fit into a frame', async () => {
+  await fc.assert(
     fc.property(anySizes, (sizes) => {
       const entries = entriesOf(sizes);
       const { parts } = read(treeOf(entries));
@@ -45,8 +45,8 @@ test('the parts hold each entry once, and fit into a frame', () => {
   );
 });
 
-test('parts of changing states give exactly one of those states', () => {
-  fc.assert(
+test('parts of changing states give exactly one of those states', async () => {
+  await fc.assert(
     fc.property(fc.array(anySizes, { minLength: 2, maxLength: 5 }), (states) => {
       const { tree, entries } = read(...states.map((sizes) => treeOf(entriesOf(sizes))));
       expect(rootOf(treeOf(entries.map(({ key, value }) => [key, value])))).toBe(rootOf(tree));

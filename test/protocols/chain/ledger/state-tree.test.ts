@@ -61,8 +61,8 @@ test('the root of known contents never changes', () => {
   expect(definedRoot(numbered(300))).toBe(rootOf(treeOf(numbered(300))));
 });
 
-test('a tree behaves as a Map, and its history leaves no trace', () => {
-  fc.assert(
+test('a tree behaves as a Map, and its history leaves no trace', async () => {
+  await fc.assert(
     fc.property(fc.array(anyBatch, { maxLength: 4 }), (batches) => {
       const model = new Map<string, Value>();
       let tree = emptyTree;
@@ -91,8 +91,8 @@ test('a tree behaves as a Map, and its history leaves no trace', () => {
   );
 });
 
-test('a proof shows what a key holds and nothing else, also from a restored tree', () => {
-  fc.assert(
+test('a proof shows what a key holds and nothing else, also from a restored tree', async () => {
+  await fc.assert(
     fc.property(anyBatch, anyKey, anyKey, anyValue, (batch, key, second, claim) => {
       const tree = decode(encode(withChanges(emptyTree, batch))) as StateTree;
       const [root, value, proof] = [rootOf(tree), valueAt(tree, key) ?? null, prove(tree, key)];

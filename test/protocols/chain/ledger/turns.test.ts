@@ -10,10 +10,10 @@ const sum = (values: readonly number[]): number => values.reduce((total, value) 
 const membersOf = (powers: readonly number[]) =>
   powers.map((power, at) => ({ account: `${at}`, node: v0, key: '', power }));
 
-test('shares follow the formula, and none exceeds its cap', () => {
+test('shares follow the formula, and none exceeds its cap', async () => {
   const validators = fc.array(fc.tuple(fc.integer({ min: 1, max: powerMax }), fc.nat()), { minLength: 1 });
   const rules = fc.record({ workBps: fc.nat(100_000), capBps: fc.integer({ min: 10_000, max: 100_000 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(validators, fc.nat(), rules, (rows, uncredited, { workBps, capBps }) => {
       const [powers, works] = [rows.map(([power]) => power), rows.map(([, work]) => work)];
       const all = sum(works) + uncredited;
@@ -32,9 +32,9 @@ test('shares follow the formula, and none exceeds its cap', () => {
   );
 });
 
-test('in any 610 views, each member leads its share to within three views', () => {
+test('in any 610 views, each member leads its share to within three views', async () => {
   const shares = fc.array(fc.integer({ min: 1, max: 10_000 }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(shares, fc.nat(epochMax), fc.nat(viewMax - 611), (turns, epoch, before) => {
       const set = { epoch, members: membersOf(turns), leaders: [], turns };
       const leaders = Array.from({ length: 610 }, (_, view) => leaderOf(set, before + view + 1));

@@ -38,10 +38,10 @@ const canCover = (costs: LayerCosts, memories: readonly number[], from = 0): boo
   from === costs.count ||
   memories.some((bytes, index) => canCover(costs, memories.toSpliced(index, 1), reachOf(costs, from, bytes)));
 
-it('from any plan, also a hostile one, covers unequal layers whenever some order of the servers does, and then stays', () => {
+it('from any plan, also a hostile one, covers unequal layers whenever some order of the servers does, and then stays', async () => {
   const hop = fc.record({ server: fc.nat(5).map(server), from: fc.nat(9), to: fc.nat(12) });
   const sizes = fc.array(fc.integer({ min: 1, max: 6 }), { minLength: 3, maxLength: 9 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       sizes,
       fc.array(fc.nat(12), { minLength: 1, maxLength: 5 }),
@@ -110,12 +110,12 @@ it('refuses settings that name no server or no layer, and too many servers', () 
   }
 });
 
-it('no route is cheaper than the cheapest, which uses parts of spans and no excluded layer', () => {
+it('no route is cheaper than the cheapest, which uses parts of spans and no excluded layer', async () => {
   const machines = [4, 3, 5, 2].map((holds, index) => ({ holds, flopsPerSecond: 3e6 * (index + 1) }));
   const { watch } = Network.of(6, machines).run(3 * second);
   const servers = Object.keys(watch.view);
   const factors = fc.array(fc.constantFrom(1, 2, 7, Infinity), { minLength: 4, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       factors,
       fc.array(fc.tuple(fc.nat(3), fc.nat(5)), { maxLength: 4 }),

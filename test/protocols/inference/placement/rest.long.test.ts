@@ -5,8 +5,8 @@ import placement from '../../../../examples/placement.ts';
 import { checkedWith } from '../../../checker/intruder/attacks.ts';
 import { histories, restsAfter } from './histories.ts';
 
-it('after any history the servers rest on one plan', () => {
-  fc.assert(fc.property(histories, restsAfter), { numRuns: 150 });
+it('after any history the servers rest on one plan', async () => {
+  await fc.assert(fc.property(histories, restsAfter), { numRuns: 150 });
 });
 
 it('three servers that each hold a third come to rest, and so do two of which one joins late', () => {

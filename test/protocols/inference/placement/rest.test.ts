@@ -10,8 +10,8 @@ import { placementProtocol } from '../../../../src/protocols/inference/placement
 import { checkedWith } from '../../../checker/intruder/attacks.ts';
 import { histories, restsAfter } from './histories.ts';
 
-it('after any history of starts and deaths the servers rest on one plan, which covers the model if it can', () => {
-  fc.assert(fc.property(histories, restsAfter), { numRuns: 12 });
+it('after any history of starts and deaths the servers rest on one plan, which covers the model if it can', async () => {
+  await fc.assert(fc.property(histories, restsAfter), { numRuns: 12 });
 });
 
 it('the planner comes to rest in every order of events, and the rule of Petals does not', () => {

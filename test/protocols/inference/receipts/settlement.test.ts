@@ -296,8 +296,8 @@ const histories = fc.array(fc.tuple(fc.constantFrom('work', ...Object.keys(moves
   maxLength: 30,
 });
 
-it('under losses, repetitions and restarts the client pays what the server holds, once, and no more than it accepted', () => {
-  fc.assert(
+it('under losses, repetitions and restarts the client pays what the server holds, once, and no more than it accepted', async () => {
+  await fc.assert(
     fc.property(histories, (history) => {
       const pair = new Paid();
       for (const [move, pick] of history) moves[move]!(pair, pick);

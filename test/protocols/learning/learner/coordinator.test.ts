@@ -39,8 +39,8 @@ const status = fc.record({
   stepsCharged: fc.nat(20),
 });
 
-test('attendance, warnings, reasons and spending follow from the latest statuses', () => {
-  fc.assert(
+test('attendance, warnings, reasons and spending follow from the latest statuses', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.option(status, { nil: 'period', freq: 2 }), { maxLength: 30, size: 'max' }), (events) => {
       const step = startStep();
       for (const event of events) {
@@ -74,13 +74,13 @@ test('attendance, warnings, reasons and spending follow from the latest statuses
   );
 });
 
-test('a pool weighs the latest possible report of each site by its rows, however often the reports come', () => {
+test('a pool weighs the latest possible report of each site by its rows, however often the reports come', async () => {
   const report = fc.record({
     site: fc.constantFrom(self, ...others),
     samples: fc.integer({ min: 1, max: 1_500 }),
     loss: fc.nat(9),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(report), (reports) => {
       const step = startStep();
       for (const { site, ...figures } of reports) {

@@ -111,9 +111,9 @@ describe('a section', () => {
 });
 
 describe('local steps', () => {
-  it('see the same samples however they are divided into rounds, and each sample once in a pass', () => {
+  it('see the same samples however they are divided into rounds, and each sample once in a pass', async () => {
     const count = (most: number) => fc.integer({ min: 1, max: most });
-    fc.assert(
+    await fc.assert(
       fc.property(count(40), count(9), count(6), count(6), (samples, batch, steps, rounds) => {
         const key = { seed: 1, worker };
         const whole = [...samplesOfSteps(samples, batch, steps * rounds, { ...key, round: 1 })];

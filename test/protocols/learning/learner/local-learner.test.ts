@@ -97,7 +97,7 @@ describe.each([
   ['a site', atSite],
   ['persons', {}],
 ])('the budget of %s', (_, options) => {
-  test('pays for exactly the steps that are taken, across restarts, each time with other noise', () => {
+  test('pays for exactly the steps that are taken, across restarts, each time with other noise', async () => {
     const orders = fc.array(fc.record({ localSteps: fc.integer({ min: 1, max: 2 }), restarts: fc.boolean() }));
     const property = fc.property(orders, (all) => {
       const pupil = new Pupil(options);
@@ -119,7 +119,7 @@ describe.each([
         expect(pupil.state.local!.stepsCharged).toBe(taken);
       }
     });
-    fc.assert(property, { numRuns: 10 });
+    await fc.assert(property, { numRuns: 10 });
   });
 
   test('begins no task if the disk does not take the charge', () => {

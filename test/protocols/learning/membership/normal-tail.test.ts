@@ -32,10 +32,10 @@ describe('the upper tail of the normal distribution', () => {
     }
   });
 
-  it('falls everywhere, over the seams of its formulas too', () => {
+  it('falls everywhere, over the seams of its formulas too', async () => {
     const places = fc.double({ min: -12, max: 60, noNaN: true });
     const steps = fc.double({ min: 1e-9, max: 1, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(places, fc.constantFrom(-3, -2.9999999999, 3, 2.9999999999)),
         steps,
@@ -45,8 +45,8 @@ describe('the upper tail of the normal distribution', () => {
     );
   });
 
-  it('both tails make one', () => {
-    fc.assert(
+  it('both tails make one', async () => {
+    await fc.assert(
       fc.property(
         fc.double({ min: -8, max: 8, noNaN: true }),
         (z) => Math.abs(10 ** log10OfUpperTail(z) + 10 ** log10OfUpperTail(-z) - 1) < 1e-12,

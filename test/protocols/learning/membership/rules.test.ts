@@ -56,7 +56,7 @@ describe('versions of an entry', () => {
   });
 
   const versions = fc.record({ life: fc.nat(3), announcement: fc.nat(3), departed: fc.boolean() });
-  it('joining in any order, however often, ends in the same entry', () => {
+  it('joining in any order, however often, ends in the same entry', async () => {
     const orders = fc.array(versions, { minLength: 1, maxLength: 8 }).chain((said) =>
       fc.record({
         said: fc.constant(said),
@@ -65,7 +65,7 @@ describe('versions of an entry', () => {
     );
     const join = (entries: readonly Omit<PeerEntry, 'node' | 'role'>[]) =>
       entries.reduce((held, next) => (compareVersions(next, held) > 0 ? next : held));
-    fc.assert(fc.property(orders, ({ said, mixed }) => compareVersions(join(mixed), join(said)) === 0));
+    await fc.assert(fc.property(orders, ({ said, mixed }) => compareVersions(join(mixed), join(said)) === 0));
   });
 });
 
@@ -105,8 +105,8 @@ describe('an answer', () => {
     expect(peersOfRole(peers, 'client', 1, 100, options)).toEqual([]);
   });
 
-  it('is short, and attempts in a row are told of everybody', () => {
-    fc.assert(
+  it('is short, and attempts in a row are told of everybody', async () => {
+    await fc.assert(
       fc.property(fc.nat(70), fc.nat(1_000), (count, first) => {
         const peers = Array.from({ length: count }, (_, index) => known(index, index % 3 === 0 ? 85 : 100));
         const windows = Math.max(1, Math.ceil(count / peersPerAnswerMax));
@@ -120,8 +120,8 @@ describe('an answer', () => {
 });
 
 describe('exchanges', () => {
-  it('pass on everything of use, once, in parts', () => {
-    fc.assert(
+  it('pass on everything of use, once, in parts', async () => {
+    await fc.assert(
       fc.property(fc.nat(200), (count) => {
         const parts = exchangeParts(
           Array.from({ length: count }, (_, index) => known(index, 0)),

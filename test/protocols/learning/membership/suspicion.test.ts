@@ -57,8 +57,8 @@ describe('phi', () => {
   const anyPulse = fc.array(fc.integer({ min: 0, max: 20 * second }), { maxLength: 40 }).map(pulseOf);
   const anySilence = fc.integer({ min: 0, max: 1_000 * second });
 
-  it('never falls while nothing is heard, and lies in its range', () => {
-    fc.assert(
+  it('never falls while nothing is heard, and lies in its range', async () => {
+    await fc.assert(
       fc.property(anyPulse, anySilence, anySilence, (pulse, a, b) => {
         const early = phiOf(pulse, pulse.heardUs + Math.min(a, b), options);
         const late = phiOf(pulse, pulse.heardUs + Math.max(a, b), options);
@@ -70,8 +70,8 @@ describe('phi', () => {
     );
   });
 
-  it('whoever falls silent is suspected in the end, whatever was heard before', () => {
-    fc.assert(fc.property(anyPulse, (pulse) => isSuspect(pulse, pulse.heardUs + 100_000 * second, options)));
+  it('whoever falls silent is suspected in the end, whatever was heard before', async () => {
+    await fc.assert(fc.property(anyPulse, (pulse) => isSuspect(pulse, pulse.heardUs + 100_000 * second, options)));
   });
 });
 
@@ -114,8 +114,8 @@ describe('a pulse', () => {
     expect(encode(long).length).toBeLessThan(80);
   });
 
-  it('mean and variance of few beats are those of a plain list that begins with the assumed beats', () => {
-    fc.assert(
+  it('mean and variance of few beats are those of a plain list that begins with the assumed beats', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 500_000, max: 1_500_000 }), { minLength: 1, maxLength: 12 }),
         (intervals) => {
@@ -161,8 +161,8 @@ describe('a watcher that stood still', () => {
     expect(suspectedAfterUs(resumed)).toBeLessThan(3 * second);
   });
 
-  it('never moves a beat beyond now, nor back', () => {
-    fc.assert(
+  it('never moves a beat beyond now, nor back', async () => {
+    await fc.assert(
       fc.property(fc.nat(100 * second), fc.nat(100 * second), (heardUs, pause) => {
         const pulse = firstPulse(heardUs, second);
         const resumed = resumeAfterPause(pulse, pause, Math.max(heardUs, 50 * second));

@@ -71,7 +71,7 @@ test('an account that was opened for rows keeps its charges when the site finds 
   expect([round(), round(asPersons), round(asPersons)]).toEqual(['paid', 'paid', 'spentBudget']);
 });
 
-test('no later scenario raises or dodges the limit of a site', () => {
+test('no later scenario raises or dodges the limit of a site', async () => {
   const { round } = newSite();
   expect([round(), round()]).toEqual(['paid', 'paid']);
   const later = fc.record({
@@ -80,7 +80,7 @@ test('no later scenario raises or dodges the limit of a site', () => {
     delta: fc.constantFrom(1e-5, 0.5),
     mock: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.option(later), fc.integer({ min: 1, max: 9 }), (changed, training) => {
       const refusal = changed === null || changed.mock ? 'noiseRequired' : 'spentSiteBudget';
       expect(round({ training, privacy: changed && { ...privacy, ...changed } })).toBe(refusal);

@@ -54,8 +54,8 @@ function expectMerge(own: readonly TrainingEntry[], other: readonly TrainingEntr
   return merged;
 }
 
-test('the nodes on both sides of a restore accept the merged list, also after a second restore', () => {
-  fc.assert(
+test('the nodes on both sides of a restore accept the merged list, also after a second restore', async () => {
+  await fc.assert(
     fc.property(histories, histories, histories, histories, (common, one, other, third) => {
       const backup = after([queued('first', 1)], common, 'common');
       const restored = after(backup, one, 'one');

@@ -271,12 +271,12 @@ describe.each(protocols)('%s', (protocol) => {
   );
   const words = { protocol, ...(protocol === 'secagg+' && { neighbours: 2 }) };
 
-  it('survives hostile requests, and a refusal changes nothing', () => {
+  it('survives hostile requests, and a refusal changes nothing', async () => {
     for (const step of sumSteps) {
       const parties = before(step, words);
       const vault = parties.vaults.get('worker-00')!;
       const entries = vault.entries();
-      fc.assert(
+      await fc.assert(
         fc.property(damage, (alter) => {
           vault.load(entries);
           const answer = parties.ask('worker-00', step, alter(parties.bytesOf(parties.asked[step]!['worker-00']!)));
@@ -287,8 +287,8 @@ describe.each(protocols)('%s', (protocol) => {
     }
   });
 
-  it('the server survives hostile answers, and unmasks no wrong sum', () => {
-    fc.assert(
+  it('the server survives hostile answers, and unmasks no wrong sum', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(...sumSteps), damage, (step, alter) => {
         const parties = new Parties(words, 5);
         const result = parties.run(altering(step, ['worker-01'], alter));

@@ -58,8 +58,8 @@ describe('options', () => {
 });
 
 describe('groups', () => {
-  it('divide the clients, whatever their order', () => {
-    fc.assert(
+  it('divide the clients, whatever their order', async () => {
+    await fc.assert(
       fc.property(fc.shuffledSubarray(workers(30), { minLength: 12 }), fc.nat(), (clients, round) => {
         const [groups, sorted] = [clients, clients.toSorted()].map((some) =>
           formSumGroups(optionsOf({ groups: 3 }, 12), { round, clients: some, length: 1 }),
@@ -159,8 +159,8 @@ describe('words', () => {
     },
   );
 
-  it('hold the safe integers and no others', () => {
-    fc.assert(
+  it('hold the safe integers and no others', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.maxSafeInteger()), (integers) => {
         const words = wordsOfIntegers(Float64Array.from(integers));
         expect([...words]).toEqual(integers.map((integer) => BigInt.asUintN(64, BigInt(integer))));

@@ -13,8 +13,8 @@ import { altering, Parties, protocols, stages, totalsOf, workers, type Stage } f
 const once = { numRuns: 1, endOnFailure: true };
 
 describe.each(protocols)('%s', (protocol) => {
-  it('sums exactly when 5 of 40 drop out at any steps', () => {
-    fc.assert(
+  it('sums exactly when 5 of 40 drop out at any steps', async () => {
+    await fc.assert(
       fc.property(seeds, scattered(5), (seed, drops) => expectExact(new Parties({ protocol }, 40, { seed }), drops)),
       once,
     );
@@ -79,8 +79,8 @@ it('reaches sums within 2^17 of ±2^53', () => {
   expect(Math.min(high!, -low!)).toBeGreaterThan(2 ** 53 - 2 ** 17);
 });
 
-it('LightSecAgg with (N, U, T) = (40, 27, 13) survives 13 dropouts at any steps', () => {
-  fc.assert(
+it('LightSecAgg with (N, U, T) = (40, 27, 13) survives 13 dropouts at any steps', async () => {
+  await fc.assert(
     fc.property(seeds, scattered(13), fc.integer({ min: 1, max: 700 }), (seed, drops, length) => {
       expectExact(new Parties({ protocol: 'lightsecagg', threshold: 27, colluders: 13 }, 40, { seed, length }), drops);
     }),

@@ -69,7 +69,7 @@ describe('the model is the same with and without masks', () => {
   test('for drawn sites of unequal sizes, of which one may decline', async () => {
     const sizes = fc.array(fc.integer({ min: 30, max: 400 }), { minLength: 2, maxLength: 6 });
     const drawn = [sizes, fc.constantFrom(...algorithms), fc.boolean(), fc.constantFrom(1, 3)] as const;
-    const property = fc.asyncProperty(...drawn, async (rows, training, declines, aggregator) => {
+    const property = fc.property(...drawn, async (rows, training, declines, aggregator) => {
       await expectSameModel(new Sites(declines ? [...rows, misfit] : rows), training, { nodes: { aggregator } });
     });
     await fc.assert(property, { numRuns: 6 });

@@ -21,8 +21,8 @@ describe('quorums', () => {
     expect(countQuorum(share, count)).toBe(expected);
   });
 
-  it('whole percentages give the smallest number that is enough', () => {
-    fc.assert(
+  it('whole percentages give the smallest number that is enough', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 100 }), fc.integer({ min: 1, max: 10_000 }), (percent, count) => {
         const quorum = countQuorum(percent / 100, count);
         expect(quorum * 100).toBeGreaterThanOrEqual(percent * count);
@@ -49,8 +49,8 @@ describe('rendezvous', () => {
     expect(rendezvous('worker-00', [])).toBeUndefined();
   });
 
-  it('whoever goes away moves only those that had turned to it', () => {
-    fc.assert(
+  it('whoever goes away moves only those that had turned to it', async () => {
+    await fc.assert(
       fc.property(fc.nat(999), fc.nat(4), (index, removed) => {
         const worker = makeNodeId('worker', index);
         const before = rendezvous(worker, candidates);
@@ -82,8 +82,8 @@ describe('rendezvous with some that did not answer', () => {
     expect(rendezvousAvoiding('client-00', [], ['aggregator-00']).chosen).toBeUndefined();
   });
 
-  it('comes to everybody before it comes to anybody again', () => {
-    fc.assert(
+  it('comes to everybody before it comes to anybody again', async () => {
+    await fc.assert(
       fc.property(fc.nat(999), (index) => {
         const asked: string[] = [];
         for (let tries = 0; tries < 5; tries += 1) {

@@ -7,10 +7,10 @@ import {
   shownEvaluation,
 } from '../../../../src/protocols/learning/training/site-figures.ts';
 
-it('gives the mean over all samples, however the sites are divided among members', () => {
+it('gives the mean over all samples, however the sites are divided among members', async () => {
   const site = fc.record({ samples: fc.integer({ min: 1, max: 9 }), loss: fc.integer({ min: 0, max: 99 }) });
   const members = fc.array(fc.array(site, { minLength: 1 }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(members, (all) => {
       const pool = joinPools(all.map((sites) => joinPools(sites.map((test) => poolOf({ test })))));
       const losses = all.flat().flatMap(({ samples, loss }) => Array<number>(samples).fill(loss));

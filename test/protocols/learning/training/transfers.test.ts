@@ -14,8 +14,8 @@ const tookUs = fc.integer({ min: 1_000, max: 600_000_000 });
 const second = 1_000_000;
 
 describe('the time-out of a transfer', () => {
-  it('outlasts transfers that all take the same time', () => {
-    fc.assert(
+  it('outlasts transfers that all take the same time', async () => {
+    await fc.assert(
       fc.property(bytes, tookUs, fc.integer({ min: 1, max: 30 }), (length, each, count) => {
         let pace: TransferPace | null = null;
         for (let transfer = 0; transfer < count; transfer += 1) pace = paceAfter(pace, sentNow(null, length, 0), each);
@@ -25,8 +25,8 @@ describe('the time-out of a transfer', () => {
     );
   });
 
-  it('grows with the length', () => {
-    fc.assert(
+  it('grows with the length', async () => {
+    await fc.assert(
       fc.property(bytes, tookUs, fc.integer({ min: 1, max: 50 }), (length, each, factor) => {
         const pace = paceAfter(null, sentNow(null, length, 0), each);
         expect(retransmissionTimeoutUs({ bytes: length * factor, tries: 1 }, pace, 0)).toBeGreaterThanOrEqual(

@@ -67,8 +67,8 @@ const members = Array.from({ length: 5 }, (_, index) => makeNodeId('aggregator',
 const workers = Array.from({ length: 60 }, (_, index) => makeNodeId('worker', index));
 
 describe('who serves whom', () => {
-  it('every member stands in the order once, whatever order they come in', () => {
-    fc.assert(
+  it('every member stands in the order once, whatever order they come in', async () => {
+    await fc.assert(
       fc.property(fc.nat(9_999), fc.shuffledSubarray(members), (index, serving) => {
         const worker = makeNodeId('worker', index);
         const order = membersFor(worker, serving);
@@ -78,8 +78,8 @@ describe('who serves whom', () => {
     );
   });
 
-  it('a member that falls out moves its own workers only, to their witness', () => {
-    fc.assert(
+  it('a member that falls out moves its own workers only, to their witness', async () => {
+    await fc.assert(
       fc.property(fc.nat(9_999), fc.nat(4), (index, gone) => {
         const worker = makeNodeId('worker', index);
         const before = membersFor(worker, members);
@@ -236,14 +236,14 @@ describe('workers that cannot deliver', () => {
   const diverged = (coordinate: number) => `training diverged: coordinate ${coordinate} of the update is NaN`;
   const canServe = () => true;
 
-  it('stop a training only when the others are no quorum, and when more say so than may lie', () => {
+  it('stop a training only when the others are no quorum, and when more say so than may lie', async () => {
     const counts = fc.record({
       admitted: fc.integer({ min: 1, max: 400 }),
       unable: fc.integer({ min: 1, max: 400 }),
       byzantine: fc.integer({ min: 0, max: 100 }),
       share: fc.double({ min: 0.01, max: 1, noNaN: true }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(counts, ({ admitted, unable, byzantine, share }) => {
         const reason = whyNoQuorum([{ workers: unable, reason: diverged(1) }], {
           admitted,

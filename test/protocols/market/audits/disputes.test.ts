@@ -20,8 +20,8 @@ const dispute = (job: string, about: CallOf<'dispute'>['about']): CallOf<'disput
 const placeOf = (market: TestMarket, job: string, segment: number): number =>
   market.job(job).lease!.challenge!.segments.indexOf(segment);
 
-test('the referee runs the first wrong step, after a logarithmic number of rounds', () => {
-  fc.assert(
+test('the referee runs the first wrong step, after a logarithmic number of rounds', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 40 }), fc.nat(), (steps, any) => {
       const [market, wrong] = [new TestMarket(), any % steps];
       const history = historyOf(wrong);
@@ -41,8 +41,8 @@ test('the referee runs the first wrong step, after a logarithmic number of round
   );
 });
 
-test('an honest worker wins against any choices, gets half of the deposit, and is paid', () => {
-  fc.assert(
+test('an honest worker wins against any choices, gets half of the deposit, and is paid', async () => {
+  await fc.assert(
     fc.property(fc.nat(15), (step) => {
       const market = new TestMarket();
       const job = market.revealed();

@@ -132,7 +132,7 @@ test.each([2, 3])('rules %i have neither stake nor disputes', (rules) => {
   expect(chain.events('reputation-changed')).toEqual([]);
 });
 
-test('in any history, only a conviction refunds a delivered round or takes stake', () => {
+test('in any history, only a conviction refunds a delivered round or takes stake', async () => {
   const property = fc.property(fc.noBias(fc.array(fc.nat(13), { minLength: 24, maxLength: 24 })), (draws) => {
     const chain = new TestDisputes().disputeWith('');
     for (const draw of draws) {
@@ -159,7 +159,7 @@ test('in any history, only a conviction refunds a delivered round or takes stake
     expect(chain.gain('owner') + 101 * convictions).toBe(0);
     expectNothingLeft(chain);
   });
-  fc.assert(property, { numRuns: 8 });
+  await fc.assert(property, { numRuns: 8 });
 });
 
 describe('planted bugs', () => {

@@ -39,7 +39,7 @@ function moveOf(chain: TestLeases, [kind, name, draw]: [number, string, number])
   return kind < calls.length ? [name, calls[kind]!] : due;
 }
 
-test('in any history, no model is below its price, owners gain what requesters lose, and silence unlocks everything', () => {
+test('in any history, no model is below its price, owners gain what requesters lose, and silence unlocks everything', async () => {
   const choice = fc.tuple(fc.nat(15), fc.constantFrom(...names), fc.nat(40_000));
   const blocks = fc.array(fc.array(choice, { maxLength: 3 }), { minLength: 40, maxLength: 40 });
   const property = fc.property(fc.noBias(blocks), (history) => {
@@ -67,5 +67,5 @@ test('in any history, no model is below its price, owners gain what requesters l
     expect(chain.events('ledger-audited').at(-1)!.locks).toBe(0);
     expect(entriesOf(chain.ledger.state).filter(([key]) => key.startsWith('market/data-due'))).toEqual([]);
   });
-  fc.assert(property, { numRuns: 8 });
+  await fc.assert(property, { numRuns: 8 });
 });

@@ -49,8 +49,8 @@ test('breaking even is no loss', () => {
   expect(deterrenceOf(even)).toMatchObject({ deters: false, auditRateBpsMin: 1_001, stakeBpsMin: 90_001 });
 });
 
-test('the rate and the stake that it names are the least that deter', () => {
-  fc.assert(
+test('the rate and the stake that it names are the least that deter', async () => {
+  await fc.assert(
     fc.property(anyParameters, (parameters) => {
       const { auditRateBpsMin, stakeBpsMin } = deterrenceOf(parameters);
       for (const [name, least] of [
@@ -65,8 +65,8 @@ test('the rate and the stake that it names are the least that deter', () => {
   );
 });
 
-test('the exact verdict agrees with the figures, and no share of skipped segments beats the shortcut', () => {
-  fc.assert(
+test('the exact verdict agrees with the figures, and no share of skipped segments beats the shortcut', async () => {
+  await fc.assert(
     fc.property(anyParameters, (parameters) => {
       const { deters, shortcut, skipping } = deterrenceOf(parameters);
       expect(deters ? shortcut.advantage : -shortcut.advantage).toBeLessThan(1e-9);

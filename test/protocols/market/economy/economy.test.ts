@@ -78,9 +78,9 @@ describe('a workload', () => {
 });
 
 describe('a strategy', () => {
-  it('hides any number of skipped steps behind exactly one false segment', () => {
+  it('hides any number of skipped steps behind exactly one false segment', async () => {
     const { work, state } = makeJob('surrogate', { seed: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 12 }),
         fc.nat(12),

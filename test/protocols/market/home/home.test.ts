@@ -198,7 +198,7 @@ describe('charges', () => {
     expect(steps()).toBe(2 * openings.length - 2);
   });
 
-  test('that are joined never state less than was spent', () => {
+  test('that are joined never state less than was spent', async () => {
     const drawn = fc.record({
       samplingRate: fc.integer({ min: 1, max: 1_000 }).map((thousandths) => thousandths / 1_000),
       noiseMultiplier: fc.integer({ min: 2, max: 1_000 }),
@@ -209,7 +209,7 @@ describe('charges', () => {
       expect(joined.length).toBeLessThanOrEqual(chargesMax);
       expect(epsilonOf(joined, 1e-5)).toBeGreaterThanOrEqual(epsilonOf(all.reduce(withCharge, []), 1e-5) - 1e-9);
     });
-    fc.assert(property, { numRuns: 3 });
+    await fc.assert(property, { numRuns: 3 });
   });
 
   test('of 200 usual leases are joined for less than 5 % more ε', () => {

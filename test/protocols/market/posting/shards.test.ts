@@ -17,6 +17,7 @@ import { assembled } from '../../../../src/protocols/market/vm/assembler.ts';
 import { decodeTensors, encodeTensors } from '../../../../src/protocols/market/vm/tensor-bytes.ts';
 import { scalar, type Values } from '../../../../src/protocols/market/vm/tensors.ts';
 import { stateAfter } from '../../../../src/protocols/market/work-proof/training.ts';
+import { checkProperty } from '../../../../src/testing/check-property.ts';
 import { TestMarket } from '../test-market.ts';
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
@@ -37,7 +38,7 @@ const shardings = fc
     return { shards, rounds, batches, steps: rounds * batches + moreSteps };
   });
 
-test('the pieces take each step of the job once, with its number and batch, within their gas', () => {
+test('the pieces take each step of the job once, with its number and batch, within their gas', async () => {
   const property = fc.property(shardings, (sharding) => {
     const job = jobOf(sharding.batches, sharding.steps);
     const stepGas = triedStepGas(job, 1, undefined) + prologueGas;
@@ -48,10 +49,10 @@ test('the pieces take each step of the job once, with its number and batch, with
     const marks = taken.map((state) => decodeTensors(state)![0]!.values[0]!).toSorted((a, b) => a - b);
     expect(marks).toEqual(range(job.steps).map((step) => 100 * step + (step % sharding.batches)));
   });
-  fc.assert(property, { numRuns: 30 });
+  await fc.assert(property, { numRuns: 30 });
 });
 
-test("each piece's share of the usual reward meets the price", () => {
+test("each piece's share of the usual reward meets the price", async () => {
   const parameters = new TestMarket().entry(marketKey)!;
   const property = fc.property(shardings, fc.integer({ min: 1, max: 3_000_000 }), (sharding, stepGas) => {
     const reward = rewardAtPrice({ steps: sharding.steps, stepGas, sharding }, 100, parameters);
@@ -59,7 +60,7 @@ test("each piece's share of the usual reward meets the price", () => {
       .map((place) => stepsOfPiece(sharding, place))
       .every((steps) => Math.floor((reward * steps) / sharding.steps) >= 100 * unitsOf(steps, stepGas, parameters));
   });
-  expect(fc.check(property).counterexample).toBeNull();
+  expect((await checkProperty(property)).counterexample).toBeNull();
 });
 
 test('a mean is exact at the ends of its type, and rounds halves up', () => {

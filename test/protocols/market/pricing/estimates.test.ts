@@ -18,9 +18,9 @@ const planOf = (market: TestMarket, changes: Partial<JobPlan>): JobPlan => ({
 const estimated = (market: TestMarket, changes: Partial<JobPlan> = {}) =>
   estimateOf(planOf(market, changes), market.entry(marketKey));
 
-test('fee, escrow, lease and deposit are those of the ledger', () => {
+test('fee, escrow, lease and deposit are those of the ledger', async () => {
   const upTo = (max: number): fc.Arbitrary<number> => fc.integer({ min: 1, max });
-  fc.assert(
+  await fc.assert(
     fc.property(upTo(64), upTo(9_000), upTo(3_000_000), upTo(9_000_000), (steps, extra, gasPerUnit, newcomerSpeed) => {
       const [market, reward] = [
         new TestMarket({ gasPerUnit: 100_000 + gasPerUnit, newcomerSpeed, depositMin: 50 }),

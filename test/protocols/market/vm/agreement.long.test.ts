@@ -15,12 +15,12 @@ function matrix(programs: Programs, rows: number, columns: number, reach: number
 test.each([
   [40_000, 10],
   [5_000, 27],
-])('both agree on %i programs with sides up to %i', (runs, sideMax) => {
-  forPrograms(runs, (programs) => void expectAgreement(programs.case()), sideMax);
+])('both agree on %i programs with sides up to %i', async (runs, sideMax) => {
+  await forPrograms(runs, (programs) => void expectAgreement(programs.case()), sideMax);
 });
 
-test('both agree on products of all forms over several tiles, up to the largest safe operands', () => {
-  forPrograms(300, (programs) => {
+test('both agree on products of all forms over several tiles, up to the largest safe operands', async () => {
+  await forPrograms(300, (programs) => {
     const [rows, inner, columns] = [1 + programs.below(40), 1 + programs.below(70), 1 + programs.below(40)];
     const form = programs.pick(['nn', 'nt', 'tn', 'tt']);
     const a = form[0] === 't' ? matrix(programs, inner, rows, 32_767) : matrix(programs, rows, inner, 32_767);
@@ -30,9 +30,9 @@ test('both agree on products of all forms over several tiles, up to the largest 
   });
 });
 
-test('both agree on a step of an MLP', () => {
+test('both agree on a step of an MLP', async () => {
   const code = assembled(trainingSource({ layers: 2, classes: 10, batch: 32, rate: 0.1 }));
-  forPrograms(5, (programs) => {
+  await forPrograms(5, (programs) => {
     const state = (
       [
         [64, 24],
@@ -48,7 +48,7 @@ test('both agree on a step of an MLP', () => {
   });
 });
 
-test('both agree while the heap is compacted under shared, reshaped and dropped tensors', () => {
+test('both agree while the heap is compacted under shared, reshaped and dropped tensors', async () => {
   const moves = [
     'dup',
     'swap',
@@ -64,7 +64,7 @@ test('both agree while the heap is compacted under shared, reshaped and dropped 
     'push 1\nshr',
     'push 3\nstore c',
   ];
-  forPrograms(10, (programs) => {
+  await forPrograms(10, (programs) => {
     const source = ['dup\nstore a\nover\nstore b', ...Array.from({ length: 100 }, () => programs.pick(moves))].join(
       '\n',
     );

@@ -19,7 +19,7 @@ test('the manual lists every instruction with its opcode and rate, and every tra
   expect(traps.sort()).toEqual(Object.keys(trapMeanings).sort());
 });
 
-test('both agree on random programs, which reach every instruction and every trap', () => {
+test('both agree on random programs, which reach every instruction and every trap', async () => {
   const completed = new Set<string>();
   const endings = new Map<string, number>();
   const compare = (one: Case): void => {
@@ -27,9 +27,9 @@ test('both agree on random programs, which reach every instruction and every tra
     const name = ending.kind === 'halted' ? 'halted' : ending.trap;
     endings.set(name, (endings.get(name) ?? 0) + 1);
   };
-  forPrograms(3_000, (programs) => compare(programs.case()));
+  await forPrograms(3_000, (programs) => compare(programs.case()));
   let index = 0;
-  forPrograms(10, (programs) => compare(programs.nearLimit(index++)));
+  await forPrograms(10, (programs) => compare(programs.nearLimit(index++)));
   const header = [...assembled('halt').subarray(0, 3)];
   const codes = [
     new Uint8Array(32_769),

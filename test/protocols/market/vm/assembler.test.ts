@@ -13,9 +13,9 @@ function problemsOf(source: string): string[] {
     : [];
 }
 
-test('all bytecode that is accepted, damaged or not, disassembles to a source of the same bytes', () => {
+test('all bytecode that is accepted, damaged or not, disassembles to a source of the same bytes', async () => {
   let accepted = 0;
-  forPrograms(600, (programs) => {
+  await forPrograms(600, (programs) => {
     const sound = assembled(programs.source());
     for (const code of [sound, programs.damaged(sound)]) {
       const program = decodeProgram(code);
@@ -78,12 +78,12 @@ test('sources, code, locals and problems have limits', () => {
   expect(problemsOf('what\n'.repeat(100))).toHaveLength(20);
 });
 
-test('any text gives code that the machine reads, or problems that a terminal can show', () => {
+test('any text gives code that the machine reads, or problems that a terminal can show', async () => {
   const word = fc.oneof(
     fc.constantFrom('push', 'jump', 'load', 'table', 'a', 'a:', '1', '\n', 'halt'),
     fc.string({ unit: 'binary' }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word), (words) => {
       const assembly = assemble(words.join(' '));
       const said =

@@ -52,8 +52,8 @@ describe('what a careless machine lets pass', () => {
   });
 });
 
-test('a run needs exactly the gas that it reports', () => {
-  forPrograms(200, (programs) => {
+test('a run needs exactly the gas that it reports', async () => {
+  await forPrograms(200, (programs) => {
     const { code, inputs, gas } = programs.case();
     const outcome = execute(code, inputs, gas);
     expect(execute(code, inputs, outcome.gas)).toEqual(outcome);
@@ -61,7 +61,7 @@ test('a run needs exactly the gas that it reports', () => {
   });
 });
 
-test('no bytes, inputs or limits make a run throw', () => {
+test('no bytes, inputs or limits make a run throw', async () => {
   const values = fc.oneof(fc.int8Array(), fc.int32Array(), fc.float64Array(), fc.uint32Array(), fc.anything());
   const shape = fc.oneof(fc.array(fc.oneof(fc.nat(4), fc.anything())), fc.anything());
   const input = fc.oneof(fc.anything(), fc.record({ shape, values }));
@@ -70,7 +70,7 @@ test('no bytes, inputs or limits make a run throw', () => {
     fc.array(fc.nat(0x68)).map((bytes) => Uint8Array.of(0x4f, 0x56, 0x4d, 1, ...bytes)),
   );
   const limit = fc.oneof(fc.constant(1e5), fc.double({ max: 1e5 }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(code, fc.constant(codeOf('neg'))),
       fc.array(input, { maxLength: 3 }),
@@ -144,9 +144,9 @@ describe('the hook for products', () => {
     expect([endOf(outcome), outcome.gas]).toEqual([[[-5, -6, -7]], run('matmul tn, neg', inputs).gas]);
   });
 
-  test('changes no outcome, whether it records products or supplies the recorded ones', () => {
+  test('changes no outcome, whether it records products or supplies the recorded ones', async () => {
     let products = 0;
-    forPrograms(200, (programs) => {
+    await forPrograms(200, (programs) => {
       const code = assembled(`dup\nmatmul ${programs.pick(['nt', 'tn'])}\n${programs.source()}`);
       const [given, gas] = [[programs.tensor()], 32 * code.length + 30_000];
       const recorded: Int32Array[] = [];
@@ -180,8 +180,8 @@ describe('a checkpoint', () => {
     ];
   }
 
-  test('continues to the same outcome and the same later checkpoints', () => {
-    forPrograms(200, (programs) => {
+  test('continues to the same outcome and the same later checkpoints', async () => {
+    await forPrograms(200, (programs) => {
       const code = assembled(`store 3\n${programs.source().replaceAll(/^l\d+:$/gmu, '$& checkpoint')}`);
       const [outcome, files] = checkpointsOf(code, [programs.tensor(), programs.tensor()], 32 * code.length + 60_000);
       const index = programs.below(files.length);
@@ -222,8 +222,8 @@ describe('a checkpoint', () => {
     expect(decodeCheckpoint(encodeCheckpoint({ ...sound, ...change }))).toBeUndefined();
   });
 
-  test('that is damaged is refused, or is the one form of a machine that can run', () => {
-    forPrograms(1_000, (programs) => {
+  test('that is damaged is refused, or is the one form of a machine that can run', async () => {
+    await forPrograms(1_000, (programs) => {
       const bytes = programs.damaged(file);
       const checkpoint = decodeCheckpoint(bytes);
       if (checkpoint === undefined) return;

@@ -204,9 +204,9 @@ export class Programs {
 }
 
 /** Calls `check` with generators of random seeds; a failure prints its seed. */
-export function forPrograms(runs: number, check: (programs: Programs) => void, sideMax?: number): void {
+export async function forPrograms(runs: number, check: (programs: Programs) => void, sideMax?: number): Promise<void> {
   const seeds = fc.noShrink(fc.noBias(fc.nat()));
-  fc.assert(
+  await fc.assert(
     fc.property(seeds, (seed) => check(new Programs(seed, sideMax))),
     { numRuns: runs },
   );

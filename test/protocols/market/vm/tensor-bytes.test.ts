@@ -15,8 +15,8 @@ test('version 1 keeps its bytes', () => {
   );
 });
 
-test('tensors come back with their types, at any offset of a buffer', () => {
-  forPrograms(200, (programs) => {
+test('tensors come back with their types, at any offset of a buffer', async () => {
+  await forPrograms(200, (programs) => {
     const tensors = Array.from({ length: programs.below(5) }, () => programs.tensor());
     const offset = programs.below(4);
     expect(decodeTensors(concatBytes(new Uint8Array(offset), encodeTensors(tensors)).subarray(offset))).toStrictEqual(
@@ -25,9 +25,9 @@ test('tensors come back with their types, at any offset of a buffer', () => {
   });
 });
 
-test('damaged bytes are refused, or are the one form of other tensors', () => {
+test('damaged bytes are refused, or are the one form of other tensors', async () => {
   let refused = 0;
-  forPrograms(2_000, (programs) => {
+  await forPrograms(2_000, (programs) => {
     const bytes = programs.damaged(encodeTensors([programs.tensor(), programs.tensor()]));
     const tensors = decodeTensors(bytes);
     refused += Number(tensors === undefined);

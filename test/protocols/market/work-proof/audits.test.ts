@@ -70,8 +70,8 @@ test('a result that follows from one false product is wrong, although the openin
   }
 });
 
-test('false, missing or surplus products never make a true result wrong, nor a false one sound', () => {
-  fc.assert(
+test('false, missing or surplus products never make a true result wrong, nor a false one sound', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(opening.length - productsAt),
       fc.uint8Array({ maxLength: 600 }),
@@ -86,8 +86,8 @@ test('false, missing or surplus products never make a true result wrong, nor a f
   );
 });
 
-test('an opening without the committed state is unreadable', () => {
-  fc.assert(
+test('an opening without the committed state is unreadable', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(productsAt - 1), (junk, at) => {
       for (const given of [junk, opening.subarray(0, at), opening.with(at, opening[at]! ^ 1)]) {
         expect(check(given)).toBe('unreadable');

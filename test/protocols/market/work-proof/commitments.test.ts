@@ -9,8 +9,8 @@ import {
 } from '../../../../src/protocols/market/work-proof/commitments.ts';
 import { segmentCount, segmentOf, stateDigest, termsOf } from '../../../../src/protocols/market/work-proof/terms.ts';
 
-test('the segments cover the span in order, and differ by at most one step', () => {
-  fc.assert(
+test('the segments cover the span in order, and differ by at most one step', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(),
       fc.integer({ min: 1, max: 5000 }),
@@ -31,8 +31,8 @@ test('the segments cover the span in order, and differ by at most one step', () 
   );
 });
 
-test('a proof holds for its own checkpoint at its own place only', () => {
-  fc.assert(
+test('a proof holds for its own checkpoint at its own place only', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 2, max: 20 }), fc.nat(), fc.nat(), (count, first, second) => {
       const digests = Array.from({ length: count }, (_, index) => stateDigest(Uint8Array.of(index)));
       const [root, index, other] = [rootOfCheckpoints(digests), first % count, second % count];

@@ -28,8 +28,8 @@ describe('targets', () => {
     expect(workOfTarget(targetOfBits(0x1d00_ffff)!)).toBe(0x1_0001_0001n);
   });
 
-  test('the compact form keeps at least 16 leading bits, and is stable', () => {
-    fc.assert(
+  test('the compact form keeps at least 16 leading bits, and is stable', async () => {
+    await fc.assert(
       fc.property(fc.bigInt(0n, (1n << 256n) - 1n), fc.nat(255), (wide, shift) => {
         const target = wide >> BigInt(shift);
         const rounded = targetOfBits(bitsOfTarget(target))!;
@@ -74,8 +74,8 @@ describe('ASERT', () => {
     ).toBe(bits);
   });
 
-  test('any delay gives a target within the bounds, which more solutions never raise', () => {
-    fc.assert(
+  test('any delay gives a target within the bounds, which more solutions never raise', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), fc.nat(), fc.integer({ min: 1, max: 1_000_000 }), (elapsed, count, halfLife) => {
         const [target, next] = [count, count + 1].map((solved) =>
           asertTarget({ ...bitcoinCash, elapsed, count: solved, halfLife }),

@@ -67,8 +67,8 @@ test('both moduli are primes', () => {
   expect(prime).toBe(2 ** 26 - 5);
 });
 
-test('a true product passes in every layout, and comes back unchanged', () => {
-  fc.assert(
+test('a true product passes in every layout, and comes back unchanged', async () => {
+  await fc.assert(
     fc.property(products, fc.nat(), (product, key) => {
       const truth = multiplied(product);
       expect(checkedProduct(product, new Uint8Array(truth.buffer), keyed(key))).toEqual(truth);
@@ -112,8 +112,8 @@ test('a worker that knows the vector can make a false product pass', () => {
   expect(passes(product, claim, keyed(2))).toBe(false);
 });
 
-test('an entry that is off by a multiple of the prime fails, in narrow and in wide products', () => {
-  fc.assert(
+test('an entry that is off by a multiple of the prime fails, in narrow and in wide products', async () => {
+  await fc.assert(
     fc.property(products, fc.nat(), fc.integer({ min: -31, max: 31 }), fc.nat(), (product, place, times, key) => {
       const truth = multiplied(product);
       const at = place % truth.length;

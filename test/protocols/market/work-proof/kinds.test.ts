@@ -46,10 +46,10 @@ describe('networks', () => {
     [networkLimits.features, 1, 1],
     [1, networkLimits.hidden, 1],
     [2, 2, networkLimits.batch],
-  ])('no extreme state traps with %d features, %d hidden units and batches of %d', (width, hidden, batch) => {
+  ])('no extreme state traps with %d features, %d hidden units and batches of %d', async (width, hidden, batch) => {
     const data = { ...quadrants(batch), width, values: new Float32Array(width * batch).fill(127 / 32) };
     const { work, state } = makeJob('mlp', { seed: 1, data, batch, hidden, rate: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(-32_768, 32_767, 0), { minLength: 8, maxLength: 8 }), (extremes) => {
         const extreme = encodeTensors(
           decodeTensors(state)!.map(({ shape, values }, tensor) => ({

@@ -26,7 +26,7 @@ const spoiled = (bytes: Uint8Array): fc.Arbitrary<Uint8Array> =>
     fc.tuple(fc.nat(bytes.length - 1), fc.nat(255)).map(([at, byte]) => bytes.with(at, byte)),
   );
 
-test('the referee agrees with an honest worker on any step, also for spoiled code, state, batch or gas', () => {
+test('the referee agrees with an honest worker on any step, also for spoiled code, state, batch or gas', async () => {
   const { work, state } = smallMlp;
   const batches = fc.array(spoiled(work.batches[0]!), { minLength: 1, maxLength: 5 });
   const works = fc.record({
@@ -34,7 +34,7 @@ test('the referee agrees with an honest worker on any step, also for spoiled cod
     batches,
     stepGas: fc.constantFrom(work.stepGas, work.stepGas - 1, 0),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ work: works, state: spoiled(state) }), fc.maxSafeNat(), (job, step) => {
       expect(fitsWitness(job.work, job.state)).toBe(true);
       expectAgreement(job, Math.min(step, Number.MAX_SAFE_INTEGER - 1));
@@ -77,12 +77,12 @@ test('work without batches has no witness, and changes no state', () => {
   expect(refereeStep(termsOf(work), 0, stateDigest(state), witnessOf(surrogate.work, state, 0))).toBeUndefined();
 });
 
-test('every other witness is refused', () => {
+test('every other witness is refused', async () => {
   const { work, state } = smallMlp;
   const [terms, before, witness] = [termsOf(work), stateDigest(state), witnessOf(work, state, 2)];
   const judged = (given: Uint8Array): string | undefined => refereeStep(terms, 2, before, given, sha256Node);
   expect(judged(witness)).toBeDefined();
-  fc.assert(
+  await fc.assert(
     fc.property(spoiled(witness), (given) => {
       expect(judged(given) !== undefined).toBe(Buffer.from(given).equals(witness));
     }),

@@ -65,8 +65,8 @@ const few = { numRuns: 20 };
 
 describe.each(kinds)('$format with $name primitives', (kind) => {
   const { sender, mixes } = kind;
-  it('tells each mix its own hop, in packets of one size', () => {
-    fc.assert(
+  it('tells each mix its own hop, in packets of one size', async () => {
+    await fc.assert(
       fc.property(...shapes, (seed, length, spare, payloadBytes) => {
         const { random, geometry, path, end, payload, travel } = network(kind, seed, length, {
           hops: length + spare,
@@ -89,8 +89,8 @@ describe.each(kinds)('$format with $name primitives', (kind) => {
     );
   });
 
-  it('carries a reply that only the maker of the block opens', () => {
-    fc.assert(
+  it('carries a reply that only the maker of the block opens', async () => {
+    await fc.assert(
       fc.property(...shapes, (seed, length, spare, payloadBytes) => {
         const { random, geometry, path, end, payload, travel } = network(kind, seed, length, {
           hops: length + spare,
@@ -120,8 +120,8 @@ describe.each(kinds)('$format with $name primitives', (kind) => {
     );
   });
 
-  it('refuses a tagged header at once, and a tagged payload at the end', () => {
-    fc.assert(
+  it('refuses a tagged header at once, and a tagged payload at the end', async () => {
+    await fc.assert(
       fc.property(seeds, fc.nat(), (seed, place) => {
         const { random, geometry, secrets, path, payload, travel } = network(kind, seed);
         const packet = wrap(sender, geometry, path, payload, random);
@@ -139,8 +139,8 @@ describe.each(kinds)('$format with $name primitives', (kind) => {
     );
   });
 
-  it('gives other packets other tags, and refuses other keys and lengths', () => {
-    fc.assert(
+  it('gives other packets other tags, and refuses other keys and lengths', async () => {
+    await fc.assert(
       fc.property(seeds, (seed) => {
         const { random, geometry, secrets, path, payload, travel } = network(kind, seed);
         const [packet, other] = [
@@ -198,8 +198,8 @@ it.for([
   }
 });
 
-it('LIONESS spreads a changed bit over its whole block, both ways', () => {
-  fc.assert(
+it('LIONESS spreads a changed bit over its whole block, both ways', async () => {
+  await fc.assert(
     fc.property(seeds, fc.nat(8 * 512 - 1), (seed, bit) => {
       const random = randomOf(seed);
       const [key, block] = [random(64), random(512)];

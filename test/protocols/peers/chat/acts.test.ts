@@ -1,5 +1,5 @@
 /** Chats between vaults: modes, delivery, limits, bad input, closing and theft. */
-import { array, assert, constantFrom, nat, property, tuple } from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encode, type Value } from '../../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
@@ -82,7 +82,10 @@ const stepKinds = [
   'full',
   'read',
 ] as const;
-const storms = array(tuple(constantFrom(...stepKinds), nat(2), nat(1_000)), { minLength: 80, maxLength: 160 });
+const storms = fc.array(fc.tuple(fc.constantFrom(...stepKinds), fc.nat(2), fc.nat(1_000)), {
+  minLength: 80,
+  maxLength: 160,
+});
 
 function endure(room: Room, steps: readonly (readonly [(typeof stepKinds)[number], number, number])[]) {
   const [sent, read] = [room.keys.map((): string[] => []), room.keys.map((): string[] => [])];
@@ -102,9 +105,9 @@ function endure(room: Room, steps: readonly (readonly [(typeof stepKinds)[number
 }
 
 describe('delivery', () => {
-  test('through loss, reordering, replays, restarts and full disks, all is read once and in order, each under its own key', () => {
-    assert(
-      property(storms, constantFrom('ratchet', 'none'), (steps, mode) => {
+  test('through loss, reordering, replays, restarts and full disks, all is read once and in order, each under its own key', async () => {
+    await fc.assert(
+      fc.property(storms, fc.constantFrom('ratchet', 'none'), (steps, mode) => {
         const room = new Room(3, mode).start();
         const { sent, read } = endure(room, steps);
         for (const [who, texts] of read.entries()) {
@@ -217,10 +220,10 @@ describe('limits', () => {
 });
 
 describe('bad input', () => {
-  test('no message of a member, at any moment, breaks the chat of the others', () => {
-    const steps = array(tuple(nat(3), nat(1), nat(1_000), nat(3)), { minLength: 20, maxLength: 40 });
-    assert(
-      property(steps, constantFrom('ratchet', 'symmetric', 'none'), (moves, mode) => {
+  test('no message of a member, at any moment, breaks the chat of the others', async () => {
+    const steps = fc.array(fc.tuple(fc.nat(3), fc.nat(1), fc.nat(1_000), fc.nat(3)), { minLength: 20, maxLength: 40 });
+    await fc.assert(
+      fc.property(steps, fc.constantFrom('ratchet', 'symmetric', 'none'), (moves, mode) => {
         const room = new Room(3, mode).start();
         room.send(0, 'from the founder');
         const { chat } = room;
@@ -361,9 +364,9 @@ describe('closing', () => {
     expect(room.traces(0)).toEqual([]);
   });
 
-  test('whenever the founder closes, no storm or replay keeps or revives the chat', () => {
-    assert(
-      property(storms, nat(16), (steps, delivered) => {
+  test('whenever the founder closes, no storm or replay keeps or revives the chat', async () => {
+    await fc.assert(
+      fc.property(storms, fc.nat(16), (steps, delivered) => {
         const room = new Room(3).start();
         for (let count = 0; count < delivered && room.queue.length > 0; count += 1) room.deliver(room.queue.shift()!);
         room.close(0);

@@ -1,6 +1,6 @@
 /** X3DH and the double ratchet: known answers, a second computation by node:crypto, and any order of delivery. */
 import { createDecipheriv, createHmac, hkdfSync } from 'node:crypto';
-import { array, assert, boolean, constantFrom, nat, property, tuple } from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { concatBytes, fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode as primitives } from '../../../../src/platform/primitives.ts';
@@ -85,10 +85,10 @@ test('node:crypto decrypts the first message as AES-256-GCM', () => {
   expect(`${cipher.update(sealed.slice(0, -16)).toString()}${cipher.final().toString()}`).toBe('hello');
 });
 
-test('with loss, reordering and duplicates, each message that arrives opens exactly once', () => {
-  assert(
-    property(
-      array(tuple(constantFrom('write', 'read'), boolean(), nat()), { minLength: 30, maxLength: 60 }),
+test('with loss, reordering and duplicates, each message that arrives opens exactly once', async () => {
+  await fc.assert(
+    fc.property(
+      fc.array(fc.tuple(fc.constantFrom('write', 'read'), fc.boolean(), fc.nat()), { minLength: 30, maxLength: 60 }),
       (steps) => {
         const [alice, bob] = pair();
         bob.read(alice.write());

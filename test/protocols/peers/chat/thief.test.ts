@@ -1,5 +1,5 @@
 /** What the thief of chats reads, and what it is promised not to. */
-import { array, assert, boolean, nat, property, tuple } from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { TheftAttempt } from '../../../../src/authoring/protocols/thief.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
@@ -103,21 +103,25 @@ test('no key is searched for an envelope that has a ratchet key and no index', (
   expect(() => open({ key, index: 0 })).toThrow('the search began');
 });
 
-test('the ratchet keeps both promises in a group, in any order of writing and delivery', () => {
-  assert(
-    property(array(tuple(boolean(), nat()), { minLength: 30, maxLength: 50 }), nat(20), (steps, theftAt) => {
-      const { room, write, say, steal, told } = watched('ratchet', 3);
-      say(0, 1);
-      for (const [index, [writes, pick]] of steps.entries()) {
-        if (index === theftAt) steal();
-        if (writes) write(pick % 3);
-        else for (const letter of room.queue.splice(pick % (room.queue.length + 1), 4)) room.deliver(letter);
-      }
-      room.settle();
-      say(0, 1, 0, 1);
-      expect(told()).toMatch(/^earlier.*healed$/u);
-      expect(told()).not.toMatch(/EARLIER|HEALED/u);
-    }),
+test('the ratchet keeps both promises in a group, in any order of writing and delivery', async () => {
+  await fc.assert(
+    fc.property(
+      fc.array(fc.tuple(fc.boolean(), fc.nat()), { minLength: 30, maxLength: 50 }),
+      fc.nat(20),
+      (steps, theftAt) => {
+        const { room, write, say, steal, told } = watched('ratchet', 3);
+        say(0, 1);
+        for (const [index, [writes, pick]] of steps.entries()) {
+          if (index === theftAt) steal();
+          if (writes) write(pick % 3);
+          else for (const letter of room.queue.splice(pick % (room.queue.length + 1), 4)) room.deliver(letter);
+        }
+        room.settle();
+        say(0, 1, 0, 1);
+        expect(told()).toMatch(/^earlier.*healed$/u);
+        expect(told()).not.toMatch(/EARLIER|HEALED/u);
+      },
+    ),
     { numRuns: 5 },
   );
 });

@@ -60,8 +60,8 @@ describe.each([1, 2] as const)('generation %i', (generation) => {
     threatScore: fc.nat(65_535),
     payload: fc.uint8Array(),
   });
-  test('reads what it wrote', () => {
-    fc.assert(
+  test('reads what it wrote', async () => {
+    await fc.assert(
       fc.property(packets, (packet) => {
         expect(read(write({ version: 9, ...packet }))).toEqual({ version: 9, ...packet });
       }),
@@ -116,8 +116,8 @@ describe.each([1, 2] as const)('generation %i', (generation) => {
     expect(read(packetOf(generation, fields as Field[]))).toBe(refusal);
   });
 
-  test('refuses noise without throwing', () => {
-    fc.assert(
+  test('refuses noise without throwing', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ max: 7, size: 'medium' }), (bytes) => {
         expect(read(concatBytes(bytes, Uint8Array.of(0xff)))).toBeTypeOf('string');
       }),

@@ -13,6 +13,7 @@ import {
 } from '../../../../src/protocols/swarm/all-reduce/all-reduce.ts';
 import { allReduceMessages, type AllReduceMessage } from '../../../../src/protocols/swarm/all-reduce/messages.ts';
 import { planOf } from '../../../../src/protocols/swarm/all-reduce/plan.ts';
+import { checkProperty } from '../../../../src/testing/check-property.ts';
 import {
   altering,
   answerTo,
@@ -86,8 +87,8 @@ const costsOnlyItsPart = (step = stepAllReduce) =>
   });
 
 describe('all-reduce under silence', () => {
-  it('gives the weighted mean, and a silent member costs its part and no more', () => {
-    fc.assert(costsOnlyItsPart(), { numRuns: 100 });
+  it('gives the weighted mean, and a silent member costs its part and no more', async () => {
+    await fc.assert(costsOnlyItsPart(), { numRuns: 100 });
   });
 
   const altered =
@@ -111,8 +112,10 @@ describe('all-reduce under silence', () => {
         context,
       ),
   };
-  it.each(Object.keys(planted))('finds the planted bug: %s', (name) => {
-    expect(fc.check(costsOnlyItsPart(planted[name]), { numRuns: 2_000, endOnFailure: true }).failed).toBe(true);
+  it.each(Object.keys(planted))('finds the planted bug: %s', async (name) => {
+    expect((await checkProperty(costsOnlyItsPart(planted[name]), { numRuns: 2_000, endOnFailure: true })).failed).toBe(
+      true,
+    );
   });
 
   it('closes the ring round two silent members, so that no live member sends its values directly', () => {
@@ -210,14 +213,14 @@ const methods: Compression[] = [
 ];
 
 describe('compression', () => {
-  it('gives all members the same bits, in any order of arrival', () => {
+  it('gives all members the same bits, in any order of arrival', async () => {
     const choices = [
       fc.constantFrom(...topologies),
       fc.constantFrom(null, ...methods),
       fc.nat(1e6),
       fc.nat(1e6),
     ] as const;
-    fc.assert(
+    await fc.assert(
       fc.property(...choices, (topology, method, first, second) => {
         const trial = {
           settings: settingsOf({ topology }, 64, method),
@@ -296,7 +299,7 @@ describe.each(topologies)('bad input in a %s', (topology) => {
     expect(new Set(ended.rejects.map(({ reason }) => reason))).toEqual(new Set(['repeatedPart']));
   });
 
-  it('ends with every live part, for any well-typed messages of one member', () => {
+  it('ends with every live part, for any well-typed messages of one member', async () => {
     const values = fc.constantFrom(null, put([1, 2]), put([1e19, -1e19]), put([Infinity, 0]), put([1]));
     const changes = fc.record(
       {
@@ -308,7 +311,7 @@ describe.each(topologies)('bad input in a %s', (topology) => {
       },
       { requiredKeys: [] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(changes, { minLength: 1, maxLength: 9 }), fc.nat(1e6), (list, order) => {
         let count = 0;
         const network = ({ from, message }: Sent): AllReduceMessage[] => {

@@ -4,6 +4,7 @@ import { coordinateMedian } from '../../../../src/ml/rules/coordinate-median.ts'
 import { waryGroups } from '../../../../src/protocols/swarm/all-reduce/all-reduce.ts';
 import type { AllReduceMessage } from '../../../../src/protocols/swarm/all-reduce/messages.ts';
 import { distanceOf, normOf, sketchOf } from '../../../../src/protocols/swarm/all-reduce/sketches.ts';
+import { checkProperty } from '../../../../src/testing/check-property.ts';
 import {
   altering,
   floats,
@@ -62,12 +63,12 @@ const staysNearTheHonest = (crossCheck: boolean) =>
   });
 
 describe('the cross-check', () => {
-  it('keeps every result near the honest contributions, however one member scales what it sends', () => {
-    fc.assert(staysNearTheHonest(true), { numRuns: 30 });
+  it('keeps every result near the honest contributions, however one member scales what it sends', async () => {
+    await fc.assert(staysNearTheHonest(true), { numRuns: 30 });
   });
 
-  it('is needed for that', () => {
-    expect(fc.check(staysNearTheHonest(false), { numRuns: 500, endOnFailure: true }).failed).toBe(true);
+  it('is needed for that', async () => {
+    expect((await checkProperty(staysNearTheHonest(false), { numRuns: 500, endOnFailure: true })).failed).toBe(true);
   });
 
   it('names a reducer that corrupts its part, and all put the same robust result in its place', () => {

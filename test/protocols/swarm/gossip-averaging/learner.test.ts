@@ -188,9 +188,9 @@ it.each(['off', 'sign'])(
   },
 );
 
-it('copies stay exact through restarts and losses', () => {
+it('copies stay exact through restarts and losses', async () => {
   const moments = fc.uniqueArray(fc.nat(100), { minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...methods), moments, moments, fc.nat(2), (compression, restarts, losses, saves) => {
       const ring = new Ring();
       let count = -1;
@@ -224,9 +224,9 @@ it('one neighbour that claims a far round moves no node that tolerates one', () 
   expect(stranger.commands).toMatchObject([{ type: 'reject', reason: 'gossipNotNeighbour' }]);
 });
 
-it('every graph is symmetric, regular and connected', () => {
+it('every graph is symmetric, regular and connected', async () => {
   const sizes = [fc.integer({ min: 1, max: 20 }), fc.constantFrom(2, 4, 6, 8)] as const;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('ring', 'random', 'all'), ...sizes, fc.nat(), (topology, count, neighbours, seed) => {
       const graph = { topology, neighbours, seed, learners: { role, count } };
       const reached = new Set([makeNodeId(role, 0)]);

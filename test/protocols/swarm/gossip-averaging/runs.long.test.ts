@@ -14,7 +14,7 @@ it('every node finishes and learns under chaos', async () => {
   const methods = fc.constantFrom('off', 'top-k', 'sign', 'qsgd');
   const drawn = [fc.integer({ min: 1, max: 1_000_000 }), methods, fc.constantFrom('ring', 'random')] as const;
   await fc.assert(
-    fc.asyncProperty(...drawn, async (seed, compression, topology) => {
+    fc.property(...drawn, async (seed, compression, topology) => {
       const kinds = ['kill', 'powerOff', 'pause', 'partition', 'link', 'disk', 'compute'];
       const chaos = { until: '6s', atOnce: { 'gossip-learner': 2 }, kinds };
       const run = await gossip({ rounds: 80, compression, topology }, { nodes, chaos }, seed);

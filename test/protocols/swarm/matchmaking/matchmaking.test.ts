@@ -69,8 +69,8 @@ it('a follower that names ever higher steps does not put off the group of the ot
   expect([network.groupOf(1), network.outcomes[2]?.type]).toEqual([[0, 1], 'tooFew']);
 });
 
-it('the request of one Byzantine follower, for any step and at any time, does not cut the wait short or stall later steps', () => {
-  fc.assert(
+it('the request of one Byzantine follower, for any step and at any time, does not cut the wait short or stall later steps', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(0, 1, 2, 3, Number.MAX_SAFE_INTEGER), fc.nat(5 * second - 1), (step, earlyUs) => {
       const network = new Network(4, { rule: median });
       network.run(1);
@@ -165,9 +165,9 @@ it('sizes that can never work are refused with the calculation', () => {
   expect(() => checkGroupSizes(sizes, 5)).not.toThrow();
 });
 
-it('groups keep their bounds, share no peer, and leave peers out only if all are full', () => {
+it('groups keep their bounds, share no peer, and leave peers out only if all are full', async () => {
   const size = fc.integer({ min: 1, max: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(size, fc.nat(6), fc.nat(40), fc.maxSafeNat(), (minGroup, more, extra, step) => {
       const [maxGroup, ready] = [minGroup + more, Array.from({ length: minGroup + extra }, (_, index) => index)];
       const groups = divided({ minGroup, maxGroup }, ready, step);
@@ -179,10 +179,10 @@ it('groups keep their bounds, share no peer, and leave peers out only if all are
   );
 });
 
-it('after any losses, restarts and partitions, all peers are in one group again', () => {
+it('after any losses, restarts and partitions, all peers are in one group again', async () => {
   const peers = fc.subarray([0, 1, 2, 3, 4]);
   const trouble = fc.record({ side: peers, ready: peers, restarted: peers, lost: fc.uniqueArray(fc.nat(30)) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(trouble, { maxLength: 4 }), (troubles) => {
       const network = new Network(5);
       let step = 0;

@@ -250,7 +250,7 @@ describe('a peer that fetches', () => {
     expect([peers.sent('CheckpointsWanted'), peers.sent('CheckpointShareGiven')]).toEqual([3 * 4, 1]);
   });
 
-  it('takes a complete checkpoint although any third withhold their shares, however far the newer ones have come', () => {
+  it('takes a complete checkpoint although any third withhold their shares, however far the newer ones have come', async () => {
     const cases = fc.integer({ min: 3, max: 10 }).chain((count) =>
       fc.record({
         count: fc.constant(count),
@@ -261,7 +261,7 @@ describe('a peer that fetches', () => {
         saysGone: fc.boolean(),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ({ count, third, savers, saysGone }) => {
         const peers = new Peers(count + 1, { keep: 8, attempts: 2, vouchers: neededOf(count) }).keep(1, upTo(count));
         savers.forEach((active, index) => peers.keep(2 + index, upTo(count), active));
@@ -325,11 +325,11 @@ describe('a peer that fetches', () => {
     }
   });
 
-  it('takes the true state in bounded memory, while one peer sends arbitrary messages', () => {
+  it('takes the true state in bounded memory, while one peer sends arbitrary messages', async () => {
     const hostile = fc.array(fc.tuple(fc.nat(4), messagesOf(sharedCheckpointsProtocol(() => 200)), fc.boolean()), {
       maxLength: 30,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(hostile, (messages) => {
         const peers = new Peers(6).keep(1, upTo(4));
         const { id, manifest } = peers.states[0]!.held[0]!;

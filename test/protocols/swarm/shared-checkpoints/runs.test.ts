@@ -97,14 +97,14 @@ const cuts = (least: number) =>
 describe('after a power cut of all peers', () => {
   it('each takes the newest safe state, although any third lost their disks', async () => {
     await fc.assert(
-      fc.asyncProperty(cuts(2), async (cut) => expectRecovery(await powerCut(cut), cut)),
+      fc.property(cuts(2), async (cut) => expectRecovery(await powerCut(cut), cut)),
       { numRuns: 8 },
     );
   });
 
   it('each takes it although the third is made of adversaries and lost disks', async () => {
     await fc.assert(
-      fc.asyncProperty(cuts(3), fc.nat(), async (drawn, split) => {
+      fc.property(cuts(3), fc.nat(), async (drawn, split) => {
         const liars = drawn.wiped.slice(split % drawn.wiped.length);
         const cut = { ...drawn, liars, wiped: drawn.wiped.filter((node) => !liars.includes(node)) };
         expectRecovery(await powerCut(cut), cut);

@@ -141,10 +141,10 @@ function anyFrame(profile: ProfileName): fc.Arbitrary<HtxFrame> {
 }
 
 describe.each(profileNames)('%s', (profile) => {
-  test('any frames come back, however their bytes are cut', () => {
+  test('any frames come back, however their bytes are cut', async () => {
     const { client, server } = new Pair(profile).settle();
     const cuts = fc.array(fc.integer({ min: 1, max: 80 }), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyFrame(profile), { maxLength: 9 }), cuts, (frames, sizes) => {
         const wire = concatBytes(...client.forge(frames).frames);
         const found: HtxFrame[] = [];
@@ -167,9 +167,9 @@ describe.each(profileNames)('%s', (profile) => {
     );
   });
 
-  test('any payload is refused, or is the only encoding of its frame', () => {
+  test('any payload is refused, or is the only encoding of its frame', async () => {
     const bytes = fc.uint8Array({ maxLength: 13, max: 2, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.record({ type: fc.constantFrom(...profiles[profile].types), stream: fc.nat(1), bytes }),
         (payload) => {
@@ -188,8 +188,8 @@ describe.each(profileNames)('%s', (profile) => {
   });
 });
 
-test('a queue gives back its bytes, and has few chunks', () => {
-  fc.assert(
+test('a queue gives back its bytes, and has few chunks', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.nat(30)), { size: 'medium' }), (steps) => {
       let [queue, model]: [typeof emptyQueue, Uint8Array] = [emptyQueue, new Uint8Array(0)];
       for (const step of steps) {

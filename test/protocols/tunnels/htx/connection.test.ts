@@ -229,21 +229,24 @@ function expectAllDelivered({ pair, sides, written, ended, pings, nonces }: Mode
 }
 
 // An end that overruns a window is closed by the other (hostile.test.ts), so ends that stay open have kept to them.
-test.each(profileNames)('%s: under any interleaving all bytes arrive in order, and no nonce repeats', (profile) => {
-  let crossings = 0;
-  fc.assert(
-    fc.property(
-      anySettings,
-      anySettings,
-      fc.array(anyMove, { minLength: 20, maxLength: 80 }),
-      (client, server, moves) => {
-        const model = new Model(profile, client, server);
-        for (const move of moves) model.make(move);
-        expectAllDelivered(model);
-        crossings += model.crossings;
-      },
-    ),
-    { numRuns: 60 },
-  );
-  expect(crossings).toBeGreaterThan(0);
-});
+test.each(profileNames)(
+  '%s: under any interleaving all bytes arrive in order, and no nonce repeats',
+  async (profile) => {
+    let crossings = 0;
+    await fc.assert(
+      fc.property(
+        anySettings,
+        anySettings,
+        fc.array(anyMove, { minLength: 20, maxLength: 80 }),
+        (client, server, moves) => {
+          const model = new Model(profile, client, server);
+          for (const move of moves) model.make(move);
+          expectAllDelivered(model);
+          crossings += model.crossings;
+        },
+      ),
+      { numRuns: 60 },
+    );
+    expect(crossings).toBeGreaterThan(0);
+  },
+);

@@ -166,14 +166,14 @@ describe.each(profileNames)('%s', (profile) => {
     expectClosed(pair, pair.client.forge(frames).frames, reason);
   });
 
-  test('frames that are changed, dropped, repeated, swapped or reflected never deliver other bytes', () => {
+  test('frames that are changed, dropped, repeated, swapped or reflected never deliver other bytes', async () => {
     const frames = [letter(0), letter(1), keyUpdate, letter(2), letter(3), keyUpdate, letter(4)];
     const edit = fc.record({
       kind: fc.constantFrom('flip', 'drop', 'repeat', 'move', 'reflect'),
       at: fc.nat(6),
       to: fc.nat(40),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(edit, { minLength: 1, maxLength: 3 }), (edits) => {
         const { client, server } = new Pair(profile).settle();
         const wire = client.forge(frames).frames;
@@ -202,12 +202,12 @@ describe.each(profileNames)('%s', (profile) => {
     }
   });
 
-  test('random bytes and random authentic frames never throw, and leave little state', () => {
+  test('random bytes and random authentic frames never throw, and leave little state', async () => {
     const bytes = fc.oneof(
       fc.uint8Array({ maxLength: 90, size: 'max' }),
       fc.uint8Array({ maxLength: 30, max: 2, size: 'max' }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(bytes, { maxLength: 4 }),
         fc.constantFrom(...profiles[profile].types),

@@ -72,8 +72,8 @@ describe('the choice of routes', () => {
     )
     .map((all) => all.map(([rttMs, route], index) => candidate(`r${index}`, rttMs, route, 'warm')));
 
-  test('leaves out only what is below the floor of privacy-first, and never regrets a move', () => {
-    fc.assert(
+  test('leaves out only what is below the floor of privacy-first, and never regrets a move', async () => {
+    await fc.assert(
       fc.property(drawn, fc.constantFrom(...policies), fc.constantFrom(0.1, 0.5, 1), (all, policy, battery) => {
         const ranked = order(all, policy, battery);
         const allowed = all.filter(({ route }) => policy !== 'privacy-first' || route.privacy >= 2);
@@ -114,8 +114,8 @@ describe('records', () => {
     )
     .map((one): WireRecord => ({ ...one }));
 
-  test('are read back wherever their bytes are cut', () => {
-    fc.assert(
+  test('are read back wherever their bytes are cut', async () => {
+    await fc.assert(
       fc.property(fc.array(record), fc.nat(), (records, cut) => {
         const bytes = writeRecords(records);
         const first = readRecords(bytes.subarray(0, cut % (bytes.length + 1)))!;
@@ -125,8 +125,8 @@ describe('records', () => {
     );
   });
 
-  test('keep no more memory than their own bytes', () => {
-    fc.assert(
+  test('keep no more memory than their own bytes', async () => {
+    await fc.assert(
       fc.property(fc.array(record), (records) => {
         const read = readRecords(concatBytes(writeRecords(records), Uint8Array.of(0)))!;
         const kept = [read.rest, ...read.records.flatMap((one) => (one.type === 'data' ? [one.content] : []))];

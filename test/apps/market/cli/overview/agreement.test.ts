@@ -63,9 +63,9 @@ function expectAgreement(chain: TestChain): Overview {
   return events;
 }
 
-test.each([1, 2])('in random histories under rules %i', (rules) => {
+test.each([1, 2])('in random histories under rules %i', async (rules) => {
   expect.hasAssertions();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.noShrink(fc.nat()), (seed) => {
       const random = seedrandom(String(seed));
       const pick: Pick = (items) => items[Math.floor(random() * items.length)]!;

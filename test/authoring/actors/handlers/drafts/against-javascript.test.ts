@@ -7,10 +7,10 @@ import { compareWithJavaScript } from './against-javascript.ts';
 test.each([
   { bulk: 6, numRuns: 25, steps: 20 },
   { bulk: 120, numRuns: 4, steps: 30 },
-])('programs that change up to $bulk items at once', ({ bulk, numRuns, steps }) => {
+])('programs that change up to $bulk items at once', async ({ bulk, numRuns, steps }) => {
   capturePrinted();
   const agrees = (seed: number): void => void compareWithJavaScript(seed, bulk, steps);
-  fc.assert(fc.property(fc.noShrink(fc.integer()), agrees), { numRuns });
+  await fc.assert(fc.property(fc.noShrink(fc.integer()), agrees), { numRuns });
 });
 
 test('the programs reach both forms of collections', () => {
