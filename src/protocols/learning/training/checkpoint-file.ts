@@ -11,7 +11,7 @@ import type { BlobsByName } from '../../../authoring/protocols/results/checkpoin
 import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
-import { equalBytes } from '../../../kernel/encoding/bytes.ts';
+import { equalBytes, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -82,7 +82,18 @@ const Header = Schema.Struct({
     split: Schema.optionalKey(RecordedSplit),
   }),
   modelBytes: Count,
+  /** Checkpoints of 0.5.0 and earlier lack it. */
+  modelHeaderDigest: Schema.optionalKey(Schema.String),
 });
+
+/**
+ * The SHA-256 of all that precedes the numbers in a safetensors file: a length in eight bytes, and a header of that
+ * length. `weights` covers only the numbers, but a resumed training also trusts the metadata, such as the earlier noise.
+ */
+function digestOfModelHeader(modelFile: Uint8Array): string {
+  const headerBytes = modelFile.subarray(0, 8).reduceRight((length, byte) => 256 * length + byte, 0);
+  return toHex(sha256Pure(modelFile.subarray(0, 8 + headerBytes)));
+}
 
 /** The blobs that a value names, each once, by name. */
 export function blobsIn(value: Value): BlobRef[] {
@@ -99,7 +110,11 @@ export function encodeCheckpointFile(
 ): Uint8Array[] | undefined {
   const blobs = blobsIn(checkpoint).map(({ blob }) => named(blob));
   if (!blobs.every((bytes) => bytes !== undefined)) return undefined;
-  const header = encode({ checkpoint, modelBytes: modelFile.length });
+  const header = encode({
+    checkpoint,
+    modelBytes: modelFile.length,
+    modelHeaderDigest: digestOfModelHeader(modelFile),
+  });
   const length = new Uint8Array(4);
   new DataView(length.buffer).setUint32(0, header.length, true);
   return [magicLine, length, sha256Pure(header), header, modelFile, ...blobs];
@@ -127,7 +142,9 @@ export function parseCheckpointFile(file: Uint8Array): ReadCheckpoint | string {
   }
   const modelFile = take(header.modelBytes);
   const blobs = refs.map((ref) => ({ name: ref.blob, bytes: take(ref.bytes) }));
-  return at === file.length
-    ? { checkpoint, modelFile, blobs }
-    : `is damaged: it has ${file.length} bytes, and its header says ${at}`;
+  if (at !== file.length) return `is damaged: it has ${file.length} bytes, and its header says ${at}`;
+  if (header.modelHeaderDigest !== undefined && header.modelHeaderDigest !== digestOfModelHeader(modelFile)) {
+    return "is damaged: its model's metadata do not match their checksum";
+  }
+  return { checkpoint, modelFile, blobs };
 }

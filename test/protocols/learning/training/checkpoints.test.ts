@@ -1,12 +1,14 @@
 /** Checkpoints of a training: what they hold, and what continuing from one refuses. */
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import type { PrepareInput } from '../../../../src/authoring/protocols/define.ts';
+import { SectionRefused, type PrepareInput } from '../../../../src/authoring/protocols/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { concatBytes } from '../../../../src/kernel/encoding/bytes.ts';
 import type { Observation } from '../../../../src/kernel/properties.ts';
 import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
+import { parseCheckpointFile } from '../../../../src/protocols/learning/training/checkpoint-file.ts';
 import { trainingCheckpoints } from '../../../../src/protocols/learning/training/checkpoints.ts';
 import { notesOnResume, resumeFiles, withResumed } from '../../../../src/protocols/learning/training/resume.ts';
 import { resumedStateOf, withoutResumedWorkers } from '../../../../src/protocols/learning/training/resumed.ts';
@@ -101,4 +103,52 @@ it.each<[RegExp, Record<string, Uint8Array>, ValueMap?]>([
   [/reached round 2 already.* set it to 4 for 2 more/u, { checkpoint }, { rounds: 2 }],
 ])('refuses: %s', (message, files, words) => {
   expect(() => resume(files, words)).toThrow(message);
+});
+
+/** The bits, as "byte.bit", among the bytes from `start` up to `end`, whose flip `isRefused` lets pass. */
+function listUnnoticedFlips(start: number, end: number, isRefused: (file: Uint8Array) => boolean): string[] {
+  const unnoticed: string[] = [];
+  for (let at = start; at < end; at += 1) {
+    // The lowest bit turns a digit or a letter into its neighbour, which leaves most values well-formed.
+    for (const bit of new Set([0, at % 8])) {
+      if (!isRefused(checkpoint.with(at, checkpoint[at]! ^ (1 << bit)))) unnoticed.push(`${at}.${bit}`);
+    }
+  }
+  return unnoticed;
+}
+
+const isUnreadable = (file: Uint8Array): boolean => typeof parseCheckpointFile(file) === 'string';
+
+function isResumeRefused(file: Uint8Array): boolean {
+  try {
+    resume({ checkpoint: file });
+    return false;
+  } catch (error) {
+    if (error instanceof SectionRefused) return true;
+    throw error;
+  }
+}
+
+const modelStart = Buffer.from(checkpoint).indexOf(modelFile);
+
+it('refuses a flipped bit in any byte up to the end of the header', () => {
+  expect(modelStart).toBeGreaterThan(200);
+  expect(isUnreadable(checkpoint)).toBe(false);
+  expect(listUnnoticedFlips(0, modelStart, isUnreadable)).toEqual([]);
+});
+
+it('refuses a flipped bit in any byte of the model and of the states', () => {
+  expect(isResumeRefused(checkpoint)).toBe(false);
+  expect(listUnnoticedFlips(modelStart, checkpoint.length, isResumeRefused)).toEqual([]);
+});
+
+it('refuses a file that is cut anywhere, or that goes on after its end', () => {
+  expect([...checkpoint.keys()].filter((length) => !isUnreadable(checkpoint.slice(0, length)))).toEqual([]);
+  expect(isUnreadable(concatBytes(checkpoint, Uint8Array.of(0)))).toBe(true);
+});
+
+it("opens a checkpoint that has no checksum of its model's metadata, as those of 0.5.0 have none", () => {
+  const stored = readFileSync(new URL('../../../compatibility/stored/tied-tensors/checkpoint', import.meta.url));
+  expect(stored.includes('modelHeaderDigest')).toBe(false);
+  expect(isUnreadable(stored)).toBe(false);
 });
