@@ -8,6 +8,7 @@ it('three clients keep their secrets from a lying server', () => {
 it.each<[Values, string]>([
   [{ bug: 'trusting', sums: 1 }, 'shares are revealed for one list of survivors only'],
   [{ bug: 'unplanned', colluders: 1, sums: 1 }, 'the server never can restore both secrets of an honest client'],
+  [{ bug: 'unplanned', colluders: 2, sums: 1 }, 'the server never can restore both secrets of an honest client'],
   [
     { bug: 'unplanned', colluders: 1, sums: 1, protocol: 'lightsecagg' },
     'an unmasked sum has threshold − colluders honest updates',

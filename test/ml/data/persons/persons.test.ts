@@ -53,6 +53,33 @@ test.each([
 });
 
 test.each([
+  'yes',
+  'ja',
+  '1',
+  'granted',
+  'agreed',
+  'signed',
+  'opted in',
+  'consent given',
+  'erteilt',
+  'accepté',
+  'not withdrawn',
+  'never refused',
+  'I agree',
+  'Yes, I consent',
+  'ich stimme zu',
+  "j'accepte",
+])('%j is no yes beside any word that could qualify it', (yes) => {
+  const qualifiers = ['revoked', 'expired', 'partially', 'pending', 'unless', 'not', 'x', '2019', '?', 'by a relative'];
+  const cells = qualifiers.flatMap((word) =>
+    [' ', ' - ', '-', '_', ', ', '/', '; '].flatMap((gap) => [yes + gap + word, word + gap + yes]),
+  );
+  expect(readAnswer(yes)).toBe('yes');
+  expect(cells.filter((cell) => readAnswer(cell) === 'yes')).toEqual([]);
+  expect(cells.filter((cell) => readWithdrawal(cell) === 'yes')).toEqual([]);
+});
+
+test.each([
   ['no', ['yes', '1', '2026-03-01', 'withdrawn', 'no consent']],
   ['yes', ['no', '0', 'never', 'none', 'consented', 'not withdrawn']],
   ['blank', ['', 'NA', '-', '0000-00-00', '9999-12-31']],
