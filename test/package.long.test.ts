@@ -189,9 +189,12 @@ describe('the packed package', () => {
     expect(spawnSync(process.execPath, words, { encoding: 'utf8' })).toMatchObject({ stdout: '', status: 0 });
   });
 
-  test('has types for orrery/ml that need no skipLibCheck', () => {
+  test('has types for orrery/ml and orrery/testing that need no skipLibCheck', () => {
     const folder = mkdtempSync(join(project, 'checked-'));
-    writeFileSync(join(folder, 'main.ts'), "export * as ml from 'orrery/ml';\n");
+    writeFileSync(
+      join(folder, 'main.ts'),
+      "export * as ml from 'orrery/ml';\nexport * as testing from 'orrery/testing';\n",
+    );
     const compilerOptions = { module: 'nodenext', strict: true, noEmit: true, skipLibCheck: false, types: ['node'] };
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
     const words = [join(root, 'node_modules/typescript/bin/tsc'), '-p', folder, '--singleThreaded'];

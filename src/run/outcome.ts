@@ -13,6 +13,7 @@ import { findMeasure, namedValuesIn } from '../authoring/protocols/named-measure
 import type { CheckpointWatch } from '../authoring/protocols/results/checkpoints.ts';
 import type {
   DeliveredResult,
+  ResultDetails,
   Withheld,
   OrderedWork,
   OrderedWorkWatch,
@@ -34,10 +35,7 @@ import { findAdversary, measuresUnder, vocabularyOf, type Registry } from '../sc
 import { isLiveWorld, type Expectation, type ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
-export interface Outcome extends Pick<
-  DeliveredResult,
-  'whyOmitted' | 'filesOfNodes' | 'rowList' | 'makeAttendanceFile' | 'unusedRule'
-> {
+export interface Outcome extends ResultDetails {
   /** The number of finished rounds; null if the scenario has no rounds. */
   readonly rounds: number | null;
   /** The last value of the measure that says how good the result is; null without such a measure. */

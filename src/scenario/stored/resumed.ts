@@ -34,6 +34,7 @@ export interface Resumed {
   /** The section that resumes, and its key that names the checkpoint. */
   readonly definition: SectionDefinition;
   readonly resumeKey: string;
+  /** @internal */
   readonly listProtections: CheckpointDefinition['listProtections'];
   /** The resolved scenario of the earlier run. */
   readonly earlier: SourceNode;

@@ -52,7 +52,14 @@ it('the height of a chain is that of its newest final block', () => {
 
 it('the exit codes are those of the program', () => {
   const { pass, invalid, crash, stalled, aborted, broken } = exitCodes;
-  expect(tableOf('exit code').map((row) => Number(row.split('|')[1]))).toEqual([pass, invalid, crash, stalled, aborted, broken]);
+  expect(tableOf('exit code').map((row) => Number(row.split('|')[1]))).toEqual([
+    pass,
+    invalid,
+    crash,
+    stalled,
+    aborted,
+    broken,
+  ]);
 });
 
 it('every query of the dashboard names a metric that is exported', () => {

@@ -22,12 +22,8 @@ export interface ResultSummary {
 
 type Measures = Readonly<Record<string, number>>;
 
-/** What a run has delivered. */
-export interface DeliveredResult {
-  /** The content of metrics.json, and the same as lines of a terminal. */
-  readonly stated?: { readonly document: object; readonly lines: readonly string[] };
-  /** The delivered model, in place of any that the protocol's `outcome` names. */
-  readonly modelFile?: Uint8Array;
+/** The parts of a delivered result that become parts of the run's outcome as they are. */
+export interface ResultDetails {
   /** Files that belong to single nodes, by their paths below the run's folder of further models. */
   readonly filesOfNodes?: ReadonlyMap<string, Uint8Array>;
   /** @internal The pieces of the CSV file that lists which node has which rows. */
@@ -36,10 +32,18 @@ export interface DeliveredResult {
   readonly makeAttendanceFile?: () => readonly Uint8Array[] | undefined;
   /** @internal The rule of aggregation that the scenario names, if no role has applied it or tried to. */
   readonly unusedRule?: string;
-  /** The run's measures, of which those of a model describe the delivered one. */
-  readonly measures: Measures;
   /** For a measure that was observed but is left out of `measures`: why, and what to do. */
   readonly whyOmitted?: Readonly<Record<string, string>>;
+}
+
+/** What a run has delivered. */
+export interface DeliveredResult extends ResultDetails {
+  /** The content of metrics.json, and the same as lines of a terminal. */
+  readonly stated?: { readonly document: object; readonly lines: readonly string[] };
+  /** The delivered model, in place of any that the protocol's `outcome` names. */
+  readonly modelFile?: Uint8Array;
+  /** The run's measures, of which those of a model describe the delivered one. */
+  readonly measures: Measures;
   /** Lines for the end of the run's summary. */
   readonly warnings?: readonly string[];
   /** Set if nothing was learned, so that the run must not pass. */
