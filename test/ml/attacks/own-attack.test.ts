@@ -108,7 +108,7 @@ describe('a plan of forgeries', () => {
 
   it('joins equal parts, unless they start at the barycentre', () => {
     const countParts = (start: string) =>
-      shrinkPlan({ ...plan, parts: Array(2).fill({ attackers: 2, start }) }, () => true, 0).parts.map(
+      shrinkPlan({ ...plan, parts: [2, 2].map((attackers) => ({ attackers, start })) }, () => true, 0).parts.map(
         ({ attackers }) => attackers,
       );
     expect([countParts('zero'), countParts('barycentre')]).toEqual([[4], [2, 2]]);

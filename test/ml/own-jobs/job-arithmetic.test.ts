@@ -182,5 +182,6 @@ describe('a forged message of tensors', () => {
     const honest = [{ a: tensor(2), b: tensor(10) }, { a: tensor(4) }, { a: tensor(9, 9) }];
     const forged = forge({ name: 'ipm', tau: 1 }, { a: tensor(1), b: tensor(1), c: tensor(5) }, honest);
     expect(forged).toEqual({ a: tensor(-3), b: tensor(-10), c: tensor(5) });
+    expect(forge({ name: 'ipm', tau: 1 }, honest[0], honest)).toEqual({ a: tensor(-3), b: tensor(-10) });
   });
 });

@@ -41,7 +41,7 @@ it.each([
   ['overflowingUpdate', [1, 1_000], {}],
   ['malformed', [1], { packs: 'vector' }],
   ['malformed', [1, 1], { packs: 'tensors' }],
-])('leaves a part out as %s, and blames no learner without rows', (reason, values, more) => {
+])('leaves a part out as %s in case %#, and blames no learner without rows', (reason, values, more) => {
   const parts = [part(0, [9, 9], { samples: 0 }), part(1, values, more), part(2, [2, 3], { packs: 'vector' })];
   expect(combine(parts)).toMatchObject({ update: [2, 3], samples: 1, counted: [2], rejected: [{ index: 1, reason }] });
 });

@@ -130,6 +130,11 @@ describe('local', () => {
       [undefined, 20, 1, 1],
       [undefined, 20, 0, 1],
     ]);
+
+    // Without a broadcast, start is called again, and must not replace the worker's state.
+    rounds.latest = { weights: rounds.latest.weights };
+    rounds.train(0);
+    expect(seen.at(-1)).toEqual([undefined, 10, 2, 1]);
   });
 
   it('begins its personal model at the shared one, and keeps what it makes of it', () => {
