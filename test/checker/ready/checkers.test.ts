@@ -128,3 +128,95 @@ test('a result whose schema does not say where the total is, is refused', () => 
   expect(() => mapRoles('counter', {}, [tally])).toThrow('get returns { likes, term }');
   expect(mapRoles('counter', { result: 'likes' }, [tally]).reader.readNumber({ likes: 3, term: 9 })).toBe(3);
 });
+
+const open = { outcome: 'unknown' } as const;
+const declined = { outcome: 'declined' } as const;
+
+test.each([
+  [2, /too low/u],
+  [3, /^pass/u],
+  [4, /no choice of the open ones/u],
+  [5, /^pass/u],
+  [8, /^pass/u],
+  [10, /^pass/u],
+  [11, /too high/u],
+])('a counter of 5 with an open +5, an open -2 and a declined +1 is judged on a final read of %i', (total, verdict) => {
+  const writes = [write('add', 5), write('add', 5, open), write('subtract', 2, open), write('add', 1, declined)];
+  expect(judge('counter', inTurn(writes, [read(total)]))).toMatch(verdict);
+});
+
+test.each([
+  ['counter', 0],
+  ['set', []],
+] as const)('a %s may be read stale before the end, unless staleReads is false', (kind, stale) => {
+  const calls = inTurn([write('add', 1), read(stale)], [read(kind === 'set' ? [1] : 1)]);
+  expect(judge(kind, calls)).toBe('pass');
+  expect(judge(kind, calls, { staleReads: false })).toMatch(/^fail/u);
+});
+
+test.each([
+  ['counter', 1],
+  ['set', [1]],
+] as const)(
+  'a %s passes only with an acknowledged write, and a final read at every node that was asked',
+  (kind, result) => {
+    const refusal = (reason: string): TestCall => ({ ...read(null, 'n-01'), ...declined, reason });
+    const judgeFinal = (...final: TestCall[]) => judge(kind, inTurn([write('add', 1), read(result)], final));
+    expect(judge(kind, inTurn([write('add', 1, open)], [read(result)]))).not.toMatch(/^fail/u);
+    expect(judgeFinal()).toMatch(/^vacuous.*no final read/u);
+    expect(judgeFinal(read(result), refusal('diskFull'))).toMatch(/^vacuous.*n-01 answered no final read/u);
+    expect(judgeFinal(read(result), refusal('notLeader'))).toBe('pass');
+    expect(judgeFinal(read(result, 'n-01'), refusal('diskFull'))).toBe('pass');
+  },
+);
+
+test.each([
+  ['counter', 1],
+  ['set', [1]],
+  ['queue', 1],
+] as const)('a read of a %s that shows a pending write fails once that write is declined', (kind, result) => {
+  const [writing, reading] = kind === 'queue' ? ['push', 'pop'] : ['add', 'read'];
+  const judgeAs = (end: Partial<TestCall>, from = 1) =>
+    judge(kind, [
+      { ...write(writing, 1, end), from, to: 9 },
+      { name: reading, result, client: 'c2', from: 2, to: 3 },
+    ]);
+  expect(judgeAs(declined)).toMatch(/^fail/u);
+  expect(judgeAs(open)).not.toMatch(/^fail/u);
+  expect(judgeAs(open, 4)).toMatch(/^fail/u);
+});
+
+test('a set may not show an item twice, and final reads may differ only by an open write', () => {
+  expect(judge('set', inTurn([write('add', 1)], [read([1, 1])]))).toMatch(/is duplicated/u);
+  expect(judge('set', inTurn([write('add', 1), write('remove', 1, open)], [read([1]), read([], 'n-01')]))).toBe('pass');
+});
+
+test('a queue delivers an item as often as it was enqueued, unless it delivers at least once', () => {
+  const final = [pop(1), pop(1), pop(null)];
+  expect(judge('queue', inTurn([write('push', 1), write('push', 1)], final))).toBe('pass');
+  expect(judge('queue', inTurn([write('push', 1)], final))).toMatch(/is duplicated/u);
+  expect(judge('queue', inTurn([write('push', 1)], final), { delivery: 'at-least-once' })).toBe('pass');
+});
+
+test('each open dequeue excuses the loss of one item, but not in a queue with acks', () => {
+  const calls = [write('push', 1), write('push', 2), write('push', 3), { name: 'pop', ...open }];
+  expect(judge('queue', inTurn(calls, [pop(1), pop(2), pop(null)]))).toBe('pass');
+  expect(judge('queue', inTurn(calls, [pop(1), pop(null)]))).toMatch(/^fail.*2 items are missing/u);
+  expect(judge('acked queue', inTurn(calls, [pop(1), pop(2), pop(null)]))).toMatch(/^fail: 3 is lost/u);
+  expect(judge('acked queue', inTurn([write('push', 1), pop(1), write('ack', 1, declined)], [pop(null)]))).toMatch(
+    /1 is lost/u,
+  );
+});
+
+test.each([
+  [[write('put', 1), write('put', 2), read(2)], /^pass/u],
+  [[write('put', 1), write('put', 2, elsewhere), read(1)], /returned the older 1/u],
+  [[write('put', 1), write('put', 2, open), read(1)], /^pass/u],
+  [[write('put', 1), write('put', 2, declined), read(2)], /is unexpected/u],
+  [[write('put', 1), read(0)], /returned the initial 0/u],
+  [[write('put', 1), { name: 'delete' }, read(null)], /^pass/u],
+  [[write('put', 1), { name: 'delete' }, read(1)], /returned the older 1/u],
+  [[write('put', 1), read(1), write('put', 2, { client: 'c2' }), { ...read(1), client: 'c3' }], /^pass/u],
+])('a client must read its latest acknowledged write (case %#)', (calls, verdict) => {
+  expect(judge('store session', inTurn(calls))).toMatch(verdict);
+});
