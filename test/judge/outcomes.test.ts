@@ -40,8 +40,9 @@ test('each stated, broken or unjudged property is listed once, and one that was 
 
 test('trainings on a device and fallbacks are counted for each node', () => {
   const tally = new PlacementTally('webgpu');
-  for (const placement of [{ device: 'gpu' }, { failure: 'it was lost' }, { device: 'gpu' }])
+  for (const placement of [{ device: 'gpu' }, { failure: 'it was lost' }, { device: 'gpu' }]) {
     tally.add('b-00', placement);
+  }
   tally.add('a-00', { device: 'gpu' });
   expect(accelerationLines(tally.acceleration).slice(1)).toEqual([
     'a-00 trained 1 time on gpu',

@@ -32,7 +32,8 @@ test.each([
 ])('an entry that goes from %j to %j has fallen at the path %j', (before, after, path) => {
   const part = fallenEntry(table(before), table(after));
   expect(part?.path).toEqual(path);
-  if (part !== undefined) expect([holds(table(before), part), holds(table(after), part)]).toEqual([true, false]);
+  const holders = [before, after].filter((entry) => part !== undefined && holds(table(entry), part));
+  expect(holders).toEqual(path === undefined ? [] : [before]);
 });
 
 test.each([
