@@ -48,8 +48,8 @@ test('an outage may lose its messages, never holds a fault, and ends after its s
 });
 
 test('the chain with the highest priority runs until its change point, and timers keep their weights', () => {
-  // There is one change point, at step 2. The two chains get the priorities 0.2 and 0.8.
-  const priorities = new Priorities(drawing(0, 0.25, 0.2, 0.8), 10);
+  // There is one change point, at step 2. The two chains get the priorities 0.2 and 0.8, and a new one 0.1.
+  const priorities = new Priorities(drawing(0, 0.25, 0.2, 0.8, 0.1, 0.1), 10);
   const [waiting, timer] = [message(0, 1), message(-1, 2, 'timer')];
   const weights = [message(0, 2), message(2, 0), message(0, 3)].map((next) => {
     const own = weigh(priorities, [waiting, next, timer]);
