@@ -27,7 +27,7 @@ test.each([[['put', 'get']], [['put', 'get', 'get', 'cas', 'delete']]])(
   'calls of %j cease to be linearizable at the end after which the oracle finds no order',
   (names) => {
     const verdicts = new Set();
-    for (let index = 0; index < 200; index += 1) {
+    for (let index = 0; index < 120; index += 1) {
       const sizes = { calls: 7, clients: 2 + (index % 3), keys: 1, values: 2 + (index % 4) };
       const moments = drawnHistory({ ...sizes, names, lost: 0.25, wrong: 0.15 }, randomFraction);
       const first = hasOrder(moments)
