@@ -64,14 +64,15 @@ const isConsentWord = (word: string): boolean => kindOfWord(word) === 'consent';
 const isDenying = (word: string): boolean =>
   word === 'object' || word === 'disagree' || kindOfWord(word) === 'negation' || isDenial(kindOfWord(word));
 
+/** "Age 18+ and consent to take part" begins as a description does, and then asks for the consent itself. */
+const askingItself = /\b(?:do you|and) (?:consent|agree) to participate\b/u;
+
 /** Whether the sentence asks for something about a consent, such as its date or who took it. */
 function describesConsent(words: readonly string[]): boolean {
   const phrase = words.join(' ');
   const isDescribing = (word: string): boolean =>
     word !== 'no' && ['detail', 'record', 'day', 'expiry'].includes(kindOfWord(word));
-  // "Age 18+ and consent to take part" begins as a description does, and then asks for the consent itself.
-  const asksItself = /\b(?:do you|and) (?:consent|agree) to participate\b/u.test(phrase);
-  if (asksItself && !words.some((word) => questionWord.test(word))) return false;
+  if (askingItself.test(phrase) && !words.some((word) => questionWord.test(word))) return false;
 
   const topic = words.find((word) => !opening.test(word)) ?? '';
   if (isDescribing(topic) || /\b(?:why|reason)$/u.test(phrase)) return true;
@@ -160,7 +161,8 @@ export function readQuestion(header: string): Question | 'description' | undefin
   const headerWords = splitName(header);
   // A lone letter of `consent_i` or `j_consent` is no pronoun.
   const hasPronoun = headerWords.length > 1 && /\s/u.test(header) && headerWords.some((word) => pronoun.test(word));
-  const hasVerb = /^(?:(?:agreed?|permission) (?:to|for)|please) /u.test(headerWords.join(' '));
+  const phrase = headerWords.join(' ');
+  const hasVerb = /^(?:(?:agreed?|permission) (?:to|for)|please) /u.test(phrase) || askingItself.test(phrase);
   if (!hasPronoun && !hasVerb && !/[?？]/u.test(header) && headerWords.length < sentenceWordsMin) return undefined;
 
   const words = splitName(sentence);

@@ -149,6 +149,8 @@ test.each([
   ['consent (no 0 yes 1 declined 2)', '0|1|2', 'ac'],
   ['consent (0=no 1=yes 2=declined)', '0|1|2', 'ac'],
   ['Age 18+ and consent to take part in this study', 'Yes|No', 'b'],
+  ['Age 18+ and consent to take part', 'Yes|No', 'b'],
+  ['18+ and agree to participate', 'Yes|No', 'b'],
   ['Q1', 'Yes|Yes|Yes|Yes|Yes|I do not consent', 'f'],
   ['Q1', 'I agree to take part|I do not wish to take part', 'b'],
   ['Q1', 'Ich willige ein|Ich willige nicht ein', 'b'],
