@@ -173,8 +173,9 @@ describe('an aggregator', () => {
       return siteGuards.sitesHaveReported({ context: state });
     }
     expect([hasAll({}), hasAll({}, first)]).toEqual([true, false]);
-    for (const changes of [{ term: 2 }, { version: 6 }, { round: 1 }, keep, { complete: false }])
+    for (const changes of [{ term: 2 }, { version: 6 }, { round: 1 }, keep, { complete: false }]) {
       expect(hasAll(changes)).toBe(false);
+    }
   });
 
   it('gives up an evaluation for a stop only if no time-out would end it', () => {

@@ -1,6 +1,7 @@
 /** What one site contributes to statistics, from its file to its update. */
 import { expect, it } from 'vitest';
 import { packFolder } from '../../../src/ml/data/packed-folder.ts';
+import { unfitRows } from '../../../src/ml/data/sites/site-data.ts';
 import { defaultPolicy } from '../../../src/ml/data/sites/site-policy.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { readForStatistics } from '../../../src/ml/statistics/site-reading.ts';
@@ -71,17 +72,17 @@ it('a site gives no sums of a noised model without noise, and none of an exact m
 it('a site is refused below personsMin persons, however many rows they have', () => {
   const wanted = { of: 'columns', columns, isNoised: false };
   expect(readSite('a'.repeat(10), wanted, { persons: 5 })).toMatchObject({ persons: 5, namesPersons: true });
-  expect(() => readSite('a'.repeat(10), wanted, { persons: 4 })).toThrow();
+  expect(() => readSite('a'.repeat(10), wanted, { persons: 4 })).toThrow(unfitRows);
 });
 
-it('an AUC needs the leave of the policy and personsMin held-out persons, and scores only their rows', () => {
+it('an AUC needs the permission of the policy and personsMin held-out persons, and scores only their rows', () => {
   const read = (rows, site = {}) =>
     readSite('ab'.repeat(rows).slice(0, rows), { of: 'auc', isNoised: false, followsPrivacy: false }, site);
   expect(read(15)).toMatchObject({
     persons: 5,
     description: expect.stringContaining('5 held-out rows, of which 5 are scored'),
   });
-  expect(() => read(14)).toThrow();
+  expect(() => read(14)).toThrow(unfitRows);
   expect(read(15, { policy: { metrics: ['auc'] } }).persons).toBe(5);
   expect(() => read(15, { policy: { metrics: ['loss'] } })).toThrow('does not allow the metric auc');
 });

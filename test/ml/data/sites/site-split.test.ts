@@ -41,8 +41,8 @@ it.each([
 );
 
 it('a site holds out all rows of the fifth of its persons whose ids have the lowest SHA-256', () => {
-  const lowest = ids.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, 8);
-  const isLowest = (row: number) => lowest.includes(ids[row % 40]);
+  const lowest = new Set(ids.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, 8));
+  const isLowest = (row: number) => lowest.has(ids[row % 40]);
   expect(split(80, twoRowsEach)).toEqual(splitBy(80, isLowest));
   expect(split(40, twoRowsEach, { policy: { person: 'id' } })).toEqual(splitBy(40, isLowest));
   expect(split(40, twoRowsEach)).toEqual(split(40, onePersonEachRow));

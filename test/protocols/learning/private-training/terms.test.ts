@@ -126,7 +126,7 @@ describe('the claim of a model file', () => {
   const inSum = (noise) =>
     termsOf({ secureAggregation: { colluders: 0 } }, { mechanism: 'dp-fedavg', steps: 1, ...noise });
 
-  it('it follows the weakest recorded terms, and not the scenario', () => {
+  it('follows the weakest recorded terms, and not the scenario', () => {
     expect(claimOf([termsOf()])).toEqual({ terms: termsOf(), doubts: [], notes: [] });
     const weaker = termsOf({}, { noiseMultiplier: 1 });
     expect(claimOf([termsOf(), weaker])).toMatchObject({ terms: weaker, doubts: [], notes: { length: 2 } });
@@ -139,8 +139,9 @@ describe('the claim of a model file', () => {
   });
 
   it('unrecorded rounds, a simulation and mixed mechanisms each put it in doubt', () => {
-    for (const all of [[], [null], [termsOf(), null]])
+    for (const all of [[], [null], [termsOf(), null]]) {
       expect(claimOf(all).doubts).toEqual([expect.stringContaining('did not record')]);
+    }
     expect(claimOf([termsOf()], { 'orrery.notPrivate': '' }).doubts).toEqual([expect.stringContaining('simulated')]);
     expect(claimOf([termsOf(), inSum()]).doubts).toEqual([expect.stringContaining('different mechanisms')]);
   });
@@ -181,5 +182,5 @@ it.each([
   ['dp-sgd', 0.25, { model: 'mlp' }, undefined],
 ])('under %s, δ = %d with %j is too large for %s', (mechanism, delta, keys, whom) => {
   const advice = deltaAdvice({ model: 'bowl', privacy: { mechanism, delta }, ...keys }, 4);
-  expect(advice).toEqual(whom === undefined ? [] : [expect.stringContaining(whom)]);
+  expect(/\d+ (?:or more )?(?:persons|workers)/u.exec(advice.join())?.[0]).toBe(whom);
 });

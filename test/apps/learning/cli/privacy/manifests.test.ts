@@ -108,8 +108,9 @@ it('an enrolment takes present and coming consents, and refuses or skips the oth
       { skipUnconsented },
       () => {},
     );
-  for (const one of unconsented)
+  for (const one of unconsented) {
     expect(() => readConsents(fileOf(manifest('ann'), one), use, makeScreening(false))).toThrow('--skip-unconsented');
+  }
 
   const screening = makeScreening(true);
   expect([
