@@ -36,8 +36,8 @@ it("a role sees the number of its site's rows, but neither the rows nor the poli
 const fewHeldOut = { site: { ...site, keepsTestFigures: true } };
 
 it.each([
-  ['listed', 'heldOut', {}, undefined],
-  ['listed', 'train', fewHeldOut, undefined],
+  ['listed', 'heldOut', {}, 'it may'],
+  ['listed', 'train', fewHeldOut, 'it may'],
   ['listed', 'heldOut', fewHeldOut, 'fewer persons'],
   ['unlisted', 'train', {}, 'does not allow'],
   ['listed', 'train', { policy: undefined }, 'does not allow'],
@@ -46,7 +46,7 @@ it.each([
 ])(
   'the job %s may read the rows "%s" only with the consent of the policy, and without privacy',
   (job, on, changes, reason) => {
-    expect(whyNoOwnJob(trainingWith(changes), job, on)).toEqual(reason && expect.stringContaining(reason));
+    expect(whyNoOwnJob(trainingWith(changes), job, on) ?? 'it may').toContain(reason);
   },
 );
 

@@ -73,16 +73,18 @@ it('a node sends what its public model lacks, and nothing that is outsized or Na
   expect(floats(gossipDifferenceTask.run(input, context).vector)).toEqual([3]);
   expect(floats(gossipDifferenceTask.run({ ...input, copy: put([0.5]) }, context).vector)).toEqual([2.5]);
   expect(() => refuseOutsized(model, Float32Array.of(-9e11), 'it')).not.toThrow();
-  for (const value of [NaN, -2e12, 2e12])
+  for (const value of [NaN, -2e12, 2e12]) {
     expect(() => refuseOutsized(model, Float32Array.of(value), 'it')).toThrow('must lie within');
+  }
 });
 
 it.each(['sign', 'ternary'])(
   'the rotation for %s spreads a coordinate, differs between rounds, and can be undone',
   (name) => {
     const form = (dimensions) => ({ model: { name: 'bowl', dimensions }, compression: { name } });
-    for (const value of rotate(form(4), Float32Array.of(0, 0, 2, 0), 1, 'forth'))
+    for (const value of rotate(form(4), Float32Array.of(0, 0, 2, 0), 1, 'forth')) {
       expect(Math.abs(value)).toBeCloseTo(1, 5);
+    }
     const vector = Float32Array.from({ length: 45 }, (_, index) => index);
     const turned = rotate(form(45), vector.slice(), 1, 'forth');
     expect(turned).not.toEqual(rotate(form(45), vector.slice(), 2, 'forth'));

@@ -201,8 +201,9 @@ it('only the plain mean weighs by rows, and a graph is complete if every site th
     isGraphComplete: true,
   });
   expect(rowsWith({ others: [{}, {}] }).isGraphComplete).toBe(false);
-  for (const rule of [{ name: 'median' }, { name: 'average', preAggregate: [] }])
+  for (const rule of [{ name: 'median' }, { name: 'average', preAggregate: [] }]) {
     expect(rowsWith({ options: { rule } })).toBeUndefined();
+  }
 });
 
 it('a score counts only if it is of the last model, and then ends the wait for its sender', () => {
@@ -223,8 +224,9 @@ it('the last model goes once to a scorer for each lost copy, and never to a site
     [b, 0],
     [c, 0],
     [b, 1],
-  ])
+  ]) {
     offerModel(step, to, copies);
+  }
   expect(listSent(step)).toEqual([`${b} LastModelOffered`, `${b} LastModelOffered`]);
 });
 
