@@ -87,7 +87,8 @@ export class Strangers {
     if (link === undefined) return false;
     link.network = subnetOf(addressPrefixOf(hostOf(remote) ?? ''));
     for (const range of rangesOfPeerAt(remote)) link.metIn.add(range);
-    return link.guard.prove(link.peer.id, undefined) === undefined;
+    const refusal = link.guard.prove(link.peer.id, undefined);
+    return refusal === undefined;
   }
 
   linkOf(peerId: PeerId | string): StrangerLink | undefined {

@@ -285,10 +285,13 @@ describe('a capture of the real carrier h2', () => {
     expect(await outcomesOf('node', 'chrome')).toMatchObject({ ...hidden, ja4: 'fail', 'extension-order': 'fail' });
   });
 
-  test.skipIf(!hasImpit).each(['chrome', 'firefox'] as const)(
-    'has the JA4 and ALPN of %s, but not its extension order (needs impit)',
-    async (look) => {
-      expect(await outcomesOf(look)).toMatchObject({ ...hidden, ja4: 'pass', alpn: 'pass', 'extension-order': 'fail' });
+  test.skipIf(!hasImpit).each([
+    ['chrome', 'fail'],
+    ['firefox', 'pass'],
+  ] as const)(
+    'has the JA4 and ALPN of %s, and the check of its extension order is a %s (needs impit)',
+    async (look, order) => {
+      expect(await outcomesOf(look)).toMatchObject({ ...hidden, ja4: 'pass', alpn: 'pass', 'extension-order': order });
     },
   );
 });

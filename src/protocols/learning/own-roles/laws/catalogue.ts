@@ -61,7 +61,10 @@ export const learnedLawIds = Object.keys(learnedLaws) as LearnedLawId[];
 export const declaredLawIds = Object.keys(declaredLaws) as (keyof typeof declaredLaws)[];
 export const lawIds: readonly LawId[] = [...learnedLawIds, ...declaredLawIds];
 
-/** The laws of wiring. They mean nothing without a habit. */
+/**
+ * The *laws of wiring* follow which job reads which result. Each is learned as *habits* of single fields, such as "the
+ * field `momentum` of the job `stepped` is read in the next round" (habits.ts), and judges nothing but those habits.
+ */
 const lawsOfHabits = ['kept', 'single', 'ahead', 'label', 'counter'] as const;
 
 /** The laws that can have habits. The first three have them for the user's own jobs. */
