@@ -114,7 +114,7 @@ export class ErasingSite implements Pick<PlayExtension, 'loaded' | 'isStale' | '
     const { isReadByTrainer } = earlier.siteReading!.source.location;
     if (isReadByTrainer && change === undefined) return;
 
-    // Orrery cannot compare the rows that a trainer reads, so any change of its files counts.
+    // Orrery cannot compare the rows that a trainer reads, so any change of a file's contents counts.
     const fresh = isReadByTrainer ? undefined : await earlier.siteReading!.repeat().catch(() => undefined);
     if (this.loaded !== earlier) return;
     if (fresh !== undefined && hasSameRows(earlier, fresh)) {

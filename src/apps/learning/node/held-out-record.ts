@@ -1,6 +1,6 @@
 /**
- * The file held-out.json, in which a site records what it has held out throughout its present training, and throughout
- * all its trainings. It scores a model only on rows that the model has not seen (ml/data/sites/kept-held-out.ts).
+ * The file held-out.json, in which a site records what it has held out throughout its present training, and on whom it
+ * has ever trained. It scores a model only on rows that the model has not seen (ml/data/sites/kept-held-out.ts).
  */
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
@@ -12,13 +12,15 @@ import { readNodeFile, writeNodeFile } from './node-files.ts';
 import { findTrainingOfLastRound } from './release-log.ts';
 import { showsTraining } from './site-changes.ts';
 
-const Keys = Schema.optionalKey(Schema.Union([Schema.Array(Schema.Int), Schema.Literal('unrecorded')]));
+const Keys = Schema.Array(Schema.Int);
+const Unrecorded = Schema.Literal('unrecorded');
+const History = Schema.Struct({ trained: Keys, untrained: Keys, departedGroups: Keys });
 const HeldOutFile = Schema.Struct({
   format: Schema.Literal(1),
   /** The number of the training. It is null after `privacy reset`. */
   training: Schema.NullOr(Schema.Int),
-  inTraining: Keys,
-  always: Keys,
+  inTraining: Schema.optionalKey(Schema.Union([Keys, Unrecorded])),
+  history: Schema.optionalKey(Schema.Union([History, Unrecorded])),
 });
 
 const recordFileOf = (folder: string): string => join(folder, 'held-out.json');
@@ -29,15 +31,15 @@ const readFile = (folder: string): typeof HeldOutFile.Type | undefined =>
 export function readHeldOut(folder: string, training: number | null): HeldOutRecord {
   const file = readFile(folder);
   if (file !== undefined) {
-    return { always: file.always, ...(file.training === training && { inTraining: file.inTraining }) };
+    return { history: file.history, ...(file.training === training && { inTraining: file.inTraining }) };
   }
   const last = findTrainingOfLastRound(folder);
-  return last === undefined ? {} : { always: 'unrecorded', ...(last === training && { inTraining: 'unrecorded' }) };
+  return last === undefined ? {} : { history: 'unrecorded', ...(last === training && { inTraining: 'unrecorded' }) };
 }
 
 /** Begins the record of another training, although it has the same number. Throws `FolderRefused`. */
 export const forgetHeldOut = (folder: string): void =>
-  writeNodeFile(recordFileOf(folder), { training: null, always: readHeldOut(folder, null).always });
+  writeNodeFile(recordFileOf(folder), { training: null, history: readHeldOut(folder, null).history });
 
 function refusingNode(work: () => void): void {
   try {

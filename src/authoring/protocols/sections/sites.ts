@@ -7,8 +7,13 @@ interface WithNotes {
   readonly notes: readonly string[];
 }
 
-/** What a site has held out in its present training, and in all. `unrecorded` says that it has trained without a record. */
-export type HeldOutRecord = Partial<Record<'inTraining' | 'always', readonly number[] | 'unrecorded' | undefined>>;
+/** What a site has recorded of its splits. `unrecorded` says that it has trained without a record. */
+export interface HeldOutRecord {
+  /** The keys that it has held out throughout its present training. */
+  readonly inTraining?: readonly number[] | 'unrecorded' | undefined;
+  /** On which keys it has trained in any of its trainings. */
+  readonly history?: Record<'trained' | 'untrained' | 'departedGroups', readonly number[]> | 'unrecorded' | undefined;
+}
 
 interface SiteAccepted {
   /** They are added to the node's section. */

@@ -11,10 +11,11 @@ import { personKeyOf } from '../persons/person-column.ts';
 import type { Split } from '../splits.ts';
 import type { HeldOutKeys, OpenedSite, SiteReading } from './site-opening.ts';
 import { countPersons, type Persons } from './site-split.ts';
+import { carryOver, divideKeys, type TrainingHistory } from './training-history.ts';
 
 interface KeptSplit {
   readonly split: Split;
-  /** The keys of its held-out persons or rows, for `heldOutSoFar` of a later reading. */
+  /** What `heldOutSoFar` of a later reading is, once the site has trained on this split. */
   readonly heldOutKeys?: HeldOutKeys;
   readonly warnings: readonly string[];
 }
@@ -33,7 +34,7 @@ function makeKeyFinder({ persons: { ids, of }, hashRows }: OpenedSite, secret: U
 /** Orrery 0.5.0 and earlier versions split by rows unless the policy named `person`, and left out fewer rows. */
 function isSplitAsBefore({ samples, persons, hasLeftOutRows }: OpenedSite, reading: SiteReading): boolean {
   if (samples.firstTested !== undefined) return true;
-  // They held out a fixed number of persons under `privacy` too.
+  // Under `privacy`, those versions held out a fixed number of persons, whereas each person's own rank decides now.
   if (reading.splitsSingly === true) return false;
   const namesPerson = reading.policy.person !== undefined;
   const groupsRowsAnew = !namesPerson && (persons.ids?.length ?? Infinity) < samples.labels.length;
@@ -56,35 +57,56 @@ function withSafeDifference(
   return kept.filter((row) => staying.has(persons.of(row)));
 }
 
+/** The site's history for the keys of this reading, before it trains on them. */
+function findHistory(present: ReadonlySet<number>, opened: OpenedSite, reading: SiteReading): TrainingHistory {
+  const { history } = reading.heldOutSoFar ?? {};
+  if (typeof history === 'object') {
+    const judgesSingly = reading.splitsSingly === true || reading.treatsRowsSingly === true;
+    return carryOver(history, present, { areRows: opened.persons.ids === undefined, judgesSingly });
+  }
+  const mayHaveTrainedOnAll = history === 'unrecorded' && !isSplitAsBefore(opened, reading);
+  return { ...divideKeys(present, () => mayHaveTrainedOnAll), departedGroups: [] };
+}
+
+function describeLoss(rows: number, isForStart: boolean): string {
+  const cause = isForStart
+    ? 'The model that training.start names may have been trained on them.'
+    : 'It may have trained on them earlier in this training.';
+  const remedy = 'A new training without training.start is scored on all held-out rows.';
+  return `It leaves ${counted(rows, 'held-out row')} out of its scores. ${cause} ${remedy}`;
+}
+
 /** Takes those rows out of the test set on which the model may have trained. They are in neither part. */
 export function keepHeldOut(split: Split, opened: OpenedSite, reading: SiteReading): KeptSplit {
-  const { secret, heldOutSoFar = {}, startsPersonal } = reading;
+  const { secret, heldOutSoFar: { inTraining } = {}, startsPersonal } = reading;
   // A simulated site never changes.
   if (secret === undefined) return { split, warnings: [] };
 
-  const keyOf = makeKeyFinder(opened, secret);
-  const keepListed = (rows: readonly number[], listed: HeldOutKeys['always']): readonly number[] => {
-    if (listed === undefined) return rows;
-    if (listed === 'unrecorded') return isSplitAsBefore(opened, reading) ? rows : [];
-    const allowed = new Set(listed);
-    return rows.filter((row) => allowed.has(keyOf(row)));
-  };
-  const neverTrained = keepListed(split.test, heldOutSoFar.always);
+  const keys = Array.from(opened.samples.labels.keys(), makeKeyFinder(opened, secret));
+  const keysOf = (rows: readonly number[]): Set<number> => new Set(rows.map((row) => keys[row]!));
+  const present = new Set(keys);
+  const history = findHistory(present, opened, reading);
+  const trainedBefore = new Set(history.trained);
+  const neverTrained = split.test.filter((row) => !trainedBefore.has(keys[row]!));
   // An owner who gives test data of their own may replace them between two trainings.
   const continuesModel = startsPersonal === true && opened.samples.firstTested === undefined;
   const unseen = continuesModel ? withSafeDifference(split.test, neverTrained, opened.persons, reading) : split.test;
-  const test = keepListed(unseen, heldOutSoFar.inTraining);
 
+  const keepHeldThroughout = (rows: readonly number[]): readonly number[] => {
+    if (inTraining === undefined) return rows;
+    if (inTraining === 'unrecorded') return isSplitAsBefore(opened, reading) ? rows : [];
+    const allowed = new Set(inTraining);
+    return rows.filter((row) => allowed.has(keys[row]!));
+  };
+  const test = keepHeldThroughout(unseen);
+
+  // Equal rows share a key, and may be in both parts. A held-out one stays held out when the site reads them again.
+  const trainedNow = keysOf(split.train).difference(keysOf(split.test));
+  const divided = divideKeys(present, (key) => trainedBefore.has(key) || trainedNow.has(key));
   const lost = split.test.length - test.length;
-  const cause =
-    unseen.length < split.test.length
-      ? 'for the model of start. A training without start scores on all held-out rows.'
-      : 'earlier in this training. Its next training without start scores on all held-out rows.';
-  const warning = `It scores the model without ${counted(lost, 'held-out row')}, because it may have trained on them ${cause}`;
-  const keysOf = (rows: readonly number[]): number[] => [...new Set(rows.map(keyOf))];
   return {
     split: { train: split.train, test },
-    heldOutKeys: { inTraining: keysOf(test), always: keysOf(neverTrained) },
-    warnings: lost === 0 ? [] : [warning],
+    heldOutKeys: { inTraining: [...keysOf(test)], history: { ...history, ...divided } },
+    warnings: lost === 0 ? [] : [describeLoss(lost, unseen.length < split.test.length)],
   };
 }

@@ -42,6 +42,7 @@ import { allowsColumn, allowsFile, namedPersonColumn, type SitePolicy } from './
 import { SiteRefused } from './site-refused.ts';
 import { onePersonEachRow, splitSite, type Persons, type SplitRules } from './site-split.ts';
 import { readSiteTable, type SiteTable, type WantedColumn } from './site-table.ts';
+import type { TrainingHistory } from './training-history.ts';
 
 /** How a site reads its files. All but the policy and the rules for persons comes from the scenario. */
 export interface SiteReading extends SplitRules, PersonRules {
@@ -319,7 +320,11 @@ function countBeyondVocabulary({ shape, labels, readRow }: OwnSamples, vocabular
 }
 
 /**
- * The keys of what a live site has held out throughout its present training, and throughout all its trainings. A list is
- * absent before the first update. It is `unrecorded` if the site has trained with Orrery 0.5.0 or an earlier version.
+ * What a live site has recorded of its splits. A field is absent before the first update. It is `unrecorded` if the site
+ * has trained with Orrery 0.5.0 or an earlier version.
  */
-export type HeldOutKeys = Partial<Record<'inTraining' | 'always', readonly number[] | 'unrecorded' | undefined>>;
+export interface HeldOutKeys {
+  /** The keys that it has held out throughout its present training. */
+  readonly inTraining?: readonly number[] | 'unrecorded' | undefined;
+  readonly history?: TrainingHistory | 'unrecorded' | undefined;
+}

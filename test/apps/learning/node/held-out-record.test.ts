@@ -70,7 +70,7 @@ test.each([
   project.write(`site/${file}`, text);
   const second = await start();
   expect(second.tested.filter((dose) => first.trained.includes(dose))).toEqual([]);
-  expect(second.notes).toContain('because it may have trained on them');
+  expect(second.notes).toContain('It may have trained on them earlier in this training.');
 });
 
 test('a restart, a change before the first update and a further training lose no held-out row', async () => {
@@ -112,7 +112,22 @@ test.each([
   project.write(`site/${file}`, text);
   const second = await start();
   expect(second.tested.filter((dose) => first.trained.includes(dose))).toEqual([]);
-  expect(second.notes).toContain('may have trained on them for the model of start');
+  expect(second.notes).toContain('The model that training.start names may have been trained on them.');
+});
+
+test('after a training on all rows, a training with start scores the new persons', async () => {
+  const { project, start, continueModel } = await deploySite(tableOf(hundred, 2));
+  project.write('site/policy.yaml', 'heldOut: 0%');
+  (await start()).sendUpdate();
+  await continueModel();
+  project.write('site/policy.yaml', 'heldOut: 20%');
+  expect((await start()).tested).toEqual([]);
+
+  project.write('site/rows.csv', tableOf([...Array(200).keys()], 2));
+  const { tested } = await start();
+  // The doses are scaled, and 100 is the first new one.
+  expect(Math.min(...tested)).toBeGreaterThanOrEqual((100 - 50) / 32);
+  expect(tested.length).toBeGreaterThanOrEqual(10);
 });
 
 test('the held-out rows with and without start never differ by fewer than personsMin persons', async () => {

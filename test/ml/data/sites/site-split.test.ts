@@ -80,36 +80,76 @@ const openedOf = (names: string[], rows = 3, more = {}) => ({
   persons: { ids: names, of: (row: number) => row % 3 },
   ...more,
 });
+const rowsOf = (hashes: number[]) => openedOf([], hashes.length, { persons: onePersonEachRow, hashRows: () => hashes });
 const keep = (opened, reading = {}, test = [1, 2]) =>
   keepHeldOut({ train: [0], test }, opened, { secret, policy: defaultPolicy, ...reading });
 
 it.each([
   ['persons', openedOf(['a', 'b', 'c']), openedOf(['c', 'a', 'b'])],
-  [
-    'rows',
-    { persons: onePersonEachRow, hashRows: () => [7, 8, 9] },
-    { persons: onePersonEachRow, hashRows: () => [9, 7, 8] },
-  ],
+  ['rows', rowsOf([7, 8, 9]), rowsOf([9, 7, 8])],
 ])('a live site scores only the %s that it has held out throughout the training', (_, before, after) => {
   const { heldOutKeys: heldOutSoFar, ...first } = keep(before);
   expect(first).toEqual({ split: { train: [0], test: [1, 2] }, warnings: [] });
+  const [firstKey] = heldOutSoFar.history.trained;
+  const [second, third] = heldOutSoFar.inTraining;
   expect(keep(after, { heldOutSoFar })).toEqual({
     split: { train: [0], test: [2] },
-    heldOutKeys: [heldOutSoFar[0]],
-    warnings: [expect.stringContaining('without 1 held-out row')],
+    heldOutKeys: {
+      inTraining: [second],
+      history: { trained: [third, firstKey], untrained: [second], departedGroups: [] },
+    },
+    warnings: [expect.stringContaining('It leaves 1 held-out row out of its scores.')],
   });
   expect(keep(before, { secret: Uint8Array.of(1, 2, 4) }).heldOutKeys).not.toEqual(heldOutSoFar);
-  for (const reading of [{ splitsSingly: true }, { secret: undefined }]) {
-    expect(keep(after, { heldOutSoFar, ...reading }).split.test).toEqual([1, 2]);
-  }
+  expect(keep(after, { heldOutSoFar, splitsSingly: true }).split.test).toEqual([2]);
+  expect(keep(after, { heldOutSoFar, secret: undefined }).split.test).toEqual([1, 2]);
 });
 
 it('without a record, a site scores its held-out rows only if an earlier version has split them alike', () => {
   const names = ['a', 'b', 'c'];
-  const countScored = (opened, policy = {}) => keep(opened, { heldOutSoFar: 'unrecorded', policy }).split.test.length;
+  const heldOutSoFar = { inTraining: 'unrecorded', history: 'unrecorded' };
+  const countScored = (opened, policy = {}) => keep(opened, { heldOutSoFar, policy }).split.test.length;
   expect(countScored(openedOf(names))).toBe(2);
   expect(countScored(openedOf(names, 4))).toBe(0);
   expect(countScored(openedOf(names, 4), { person: 'id' })).toBe(2);
   expect(countScored(openedOf(names, 3, { hasLeftOutRows: true }))).toBe(0);
   expect(countScored(openedOf(names, 4, { samples: { labels: new Uint8Array(4), firstTested: 1 } }))).toBe(2);
+});
+
+/** Each letter is a person or a row. A training with `start` holds out the capitals, and trains on the others. */
+function continueWith(letters: string, history, { hasIds = true, personsMin = 1, ...reading } = {}) {
+  const names = letters.toLowerCase().split('');
+  const opened = hasIds
+    ? openedOf(names, names.length, { persons: { ids: names, of: (row: number) => row } })
+    : rowsOf(names.map((name) => name.charCodeAt(0)));
+  const parts = splitBy(names.length, (row) => letters[row] !== names[row]);
+  const rules = { secret, policy: { personsMin }, startsPersonal: true, heldOutSoFar: { history }, ...reading };
+  const kept = keepHeldOut(parts, opened, rules);
+  return { scored: kept.split.test.map((row) => letters[row]).join(''), history: kept.heldOutKeys.history };
+}
+
+it.each([
+  ['new persons after a training on all', ['abc', 'AbcDE'], {}, 'DE'],
+  ['appended rows', ['abC', 'AbCDe', 'abCDEF'], { hasIds: false }, 'CDF'],
+  ['new persons after a departure', ['abc', 'abD'], {}, 'D'],
+  ['no trained person who returns', ['abc', 'ab', 'abCD'], {}, 'D'],
+  ['nobody whose id may have changed', ['abcD', 'aXYD'], {}, 'D'],
+  ['no row that may have been corrected', ['abcD', 'abXD'], { hasIds: false }, 'D'],
+  ['new rows under privacy, whoever has left', ['abcD', 'aXD'], { hasIds: false, splitsSingly: true }, 'XD'],
+  ['nobody under privacy if all keys have changed', ['abc', 'xYZ'], { splitsSingly: true }, ''],
+  ['at least personsMin fewer persons, if any fewer', ['ab', 'AbCDEF'], { personsMin: 3 }, 'CD'],
+])('with start, a site scores %s', (_, readings, rules, scored) => {
+  const last = readings.reduce(({ history }, letters) => continueWith(letters, history, rules), {});
+  expect(last.scored).toBe(scored);
+});
+
+it('after a private training without a record, only new persons are scored', () => {
+  const { scored, history } = continueWith('abC', 'unrecorded', { splitsSingly: true });
+  expect([scored, continueWith('abCD', history, { splitsSingly: true }).scored]).toEqual(['', 'D']);
+});
+
+it('of those who have left, the record keeps only one byte of each trained key', () => {
+  const { history } = continueWith('abcD', undefined);
+  const [a, b, c] = history.trained;
+  expect(continueWith('ab', history).history).toEqual({ trained: [a, b], untrained: [], departedGroups: [c % 256] });
 });
