@@ -21,7 +21,7 @@ import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { amountOf, countOf, decimal, type Call } from './flags.ts';
 import { ChainFailed, type Shown } from './outcomes.ts';
 import { chooseSources, openReader, Reader } from './reader.ts';
-import { forgetUnconfirmed, locateUnconfirmed, readUnconfirmed, saveUnconfirmed } from './unconfirmed.ts';
+import { forgetUnconfirmed, locateUnconfirmed, markShared, readUnconfirmed, saveUnconfirmed } from './unconfirmed.ts';
 import { notVerified, trustOf } from './verifier.ts';
 import { walletOf } from './wallets.ts';
 
@@ -294,9 +294,12 @@ async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promis
     if (!isFirstToTell && givenNonce === undefined) throw makeSharedFailure(transaction);
     return shown;
   } catch (error) {
-    // A refusal is no outcome, because a Byzantine validator may pass on a transaction that it has refused.
-    const hasOutcome = error instanceof ChainFailed && error.reason === 'nonceUsed';
-    if (hasOutcome && givenNonce === undefined) forgetUnconfirmed(file);
+    if (!(error instanceof ChainFailed) || givenNonce !== undefined) throw error;
+    // Any other refusal is no outcome, because a Byzantine validator may pass on a transaction that it has refused.
+    if (error.reason === 'nonceUsed') forgetUnconfirmed(file);
+    else if (error.reason === 'duplicate') markShared(file);
+    // An equal command may have marked the file meanwhile, and this one must remain safe to repeat.
+    else if (readUnconfirmed(file) === undefined) saveUnconfirmed(file, transaction);
     throw error;
   }
 }

@@ -12,6 +12,9 @@ import { amountOf, countOf, decimal, walletFileOf, type Call } from './flags.ts'
 
 type Terms = Pick<Transaction, 'nonce' | 'fee'>;
 
+/** Stands in place of the terms once a command has told its sender that another one has sent the transaction. */
+const sharedMark = 'shared\n';
+
 /** The file for one action of one account. It lies beside the wallet, which every repetition of the command names. */
 export function locateUnconfirmed(
   call: Call,
@@ -26,6 +29,7 @@ export function locateUnconfirmed(
 export function readUnconfirmed(file: string): Terms | undefined {
   if (!existsSync(file)) return undefined;
   const text = orRefuse('read', file, () => readFileSync(file, 'utf8'));
+  if (text === sharedMark) return undefined;
   const [nonce = '', fee = ''] = text.trim().split(' ');
   return { nonce: countOf(nonce, `the nonce in ${file}`), fee: amountOf(fee, `the fee in ${file}`) };
 }
@@ -33,6 +37,14 @@ export function readUnconfirmed(file: string): Terms | undefined {
 export function saveUnconfirmed(file: string, { nonce, fee }: Terms): void {
   orRefuse('write', file, () => mkdirSync(dirname(file), { recursive: true, mode: 0o700 }));
   replaceFile(file, `${nonce} ${decimal(fee)}\n`, { flush: true });
+}
+
+/**
+ * Lets no later command continue the transaction. The file stays, because the command that has sent it may still run,
+ * and would conclude from a missing file that another one has reported the success.
+ */
+export function markShared(file: string): void {
+  if (existsSync(file)) replaceFile(file, sharedMark, { flush: true });
 }
 
 /** Returns false if the file is gone already, because another command has told the outcome. */

@@ -1,6 +1,7 @@
 /** Verbs that send: they wait for a proof, can be repeated, and carry governance through. */
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, globSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { markShared } from '../../../../src/apps/chain/cli/unconfirmed.ts';
 import { readWallet } from '../../../../src/apps/chain/cli/wallets.ts';
 import { nonceOf } from '../../../../src/protocols/chain/ledger/execution.ts';
 import { prove, valueAt } from '../../../../src/protocols/chain/ledger/state-tree.ts';
@@ -86,6 +87,34 @@ it.each(['waits', 'becomes final'])('a transfer fails if an equal one with its n
   served.isLive = true;
   await served.chain(...pay, '--nonce', '1');
   expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '700' });
+});
+
+it.each(['waits', 'becomes final'])('a later transfer pays after one failed as a duplicate that %s', async (fate) => {
+  const served = await ServedLedger.open();
+  served.isLive = false;
+  await served.chain(...pay, '--no-wait');
+  if (fate === 'becomes final') {
+    served.forgeries['chain.prove'] = ({ key }) => void (key.startsWith('account/') && served.finalize());
+  }
+  expect(await served.chain(...pay, '--no-wait')).toMatchObject({ json: { reason: 'duplicate' } });
+
+  served.forgeries = {};
+  served.finalize();
+  served.isLive = true;
+  expect(await served.chain(...pay)).toMatchObject({ exitCode: 0, json: { nonce: 1 } });
+  expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '700' });
+});
+
+it('a transfer that timed out is paid once although an equal one failed as a duplicate meanwhile', async () => {
+  const served = await ServedLedger.open();
+  served.isLive = false;
+  served.forgeries['chain.submit'] = () => markShared(globSync(served.file('**/*.unconfirmed'))[0]!);
+  expect(await served.chain(...pay, '--timeout', '0')).toMatchObject({ exitCode: 22, json: { reason: 'timeout' } });
+
+  served.forgeries = {};
+  served.finalize();
+  served.isLive = true;
+  expect(await served.chain(...pay)).toMatchObject({ exitCode: 0, json: { nonce: 0 } });
 });
 
 it('a repeated transfer takes a new nonce only if another action has taken the earlier one', async () => {
