@@ -70,10 +70,11 @@ export function textEncodingOf(definition: JsonObject, model: SubwordModel): Tex
   const normalize = normalizerOf(definition['normalizer']);
   const preTokenize = preTokenizerOf(definition['pre_tokenizer']);
   const postProcess = postProcessorOf(definition['post_processor']);
-  const encodePiece = subwordEncoder(options, model);
+  const encodeSubwords = subwordEncoder(options, model);
+  const specials = added.filter(({ special }) => special);
   const isNormalized = (token: AddedToken): boolean => token.normalized ?? token.special !== true;
 
-  function makeEncoder(unescape: (text: string) => string): PieceEncoder {
+  function makeEncoder(unescape: (text: string) => string, encodePiece: PieceEncoder): PieceEncoder {
     const encodeNormalized = aroundAddedTokens(
       added.filter(isNormalized).map((token) => ({ ...token, content: normalize(token.content) })),
       ({ text, isFirst }) => preTokenize({ text: unescape(text), isFirst }).flatMap(encodePiece),
@@ -88,9 +89,9 @@ export function textEncodingOf(definition: JsonObject, model: SubwordModel): Tex
     );
   }
 
-  const encodePlain = makeEncoder((text) => text);
-  const encodeEscaped = makeEncoder((text) => text.replaceAll(escapeMark, ''));
-  const startOfSpecial = new RegExp(`(?=${patternOf(added.filter(({ special }) => special))}).`, 'gsu');
+  const encodePlain = makeEncoder((text) => text, encodeSubwords([]));
+  const encodeEscaped = makeEncoder((text) => text.replaceAll(escapeMark, ''), encodeSubwords(specials));
+  const startOfSpecial = new RegExp(`(?=${patternOf(specials)}).`, 'gsu');
   return {
     encode(text, addsSpecialTokens) {
       const tokens = encodePlain({ text, isFirst: true });
@@ -139,7 +140,11 @@ function aroundAddedTokens(added: readonly AddedToken[], encodeRest: PieceEncode
   };
 }
 
-function subwordEncoder(options: typeof ModelOptions.Type, model: SubwordModel): PieceEncoder {
+/** A model's vocabulary may hold special tokens too. Where a text spells out one of `keptAsText`, it is divided. */
+function subwordEncoder(
+  options: typeof ModelOptions.Type,
+  model: SubwordModel,
+): (keptAsText: readonly AddedToken[]) => PieceEncoder {
   const { type, unk_token: unknownText } = options;
   if (type && !['BPE', 'Unigram', 'WordPiece', 'WordLevel'].includes(type)) refuseUnsupported(`the model "${type}"`);
   // Dropout skips merges at random, which only training wants.
@@ -155,7 +160,21 @@ function subwordEncoder(options: typeof ModelOptions.Type, model: SubwordModel):
     const bytes = Array.from(utf8Of(text), idOfByte);
     return options.byte_fallback && bytes.every((id) => id !== undefined) ? bytes : [unknown];
   };
-  return ({ text }) => model([text]).flatMap((token) => ids.get(token) ?? fallBack(token));
+  return (keptAsText) => {
+    const dividedTexts = new Set(keptAsText.map(({ content }) => content));
+    const divide = (token: string): number[] => {
+      const [first = '', ...rest] = token;
+      return rest.length === 0 ? fallBack(token) : [...encodeText(first), ...encodeText(rest.join(''))];
+    };
+    function encodeText(text: string): number[] {
+      return model([text]).flatMap((token) => {
+        // Some models give the unknown token for characters that they lack, and then it stays.
+        const isSpelledOut = dividedTexts.has(token) && text.includes(token);
+        return isSpelledOut ? divide(token) : (ids.get(token) ?? fallBack(token));
+      });
+    }
+    return ({ text }) => encodeText(text);
+  };
 }
 
 type PostProcessor = (tokens: number[]) => number[];

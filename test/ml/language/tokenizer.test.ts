@@ -121,6 +121,27 @@ describe('chat templates', () => {
     }
   });
 
+  it.for(['</s>', 'a</s></s>b', '<unk>'])('keep %s as text although a Unigram model has it', (content) => {
+    const special = ['<unk>', '</s>'];
+    const definition = {
+      added_tokens: special.map((text, id) => ({ id, content: text, special: true, normalized: false })),
+      normalizer: null,
+      pre_tokenizer: null,
+      post_processor: null,
+      decoder: { type: 'Fuse' },
+      model: {
+        type: 'Unigram',
+        unk_id: 0,
+        vocab: [...special, ...'ab </s>unk'].map((text) => [text, -1]),
+      },
+    };
+    const chatTemplate = '{{ messages[0].content }}</s>';
+    const tokenizer = tokenizerOf({ tokenizer: JSON.stringify(definition), settings: '{}', chatTemplate }, 512);
+    const tokens = tokenizer.encodeChat([{ role: 'user', content }]);
+    expect(tokens.filter((token) => token < special.length)).toEqual([1]);
+    expect(tokenizer.decode(tokens)).toBe(content);
+  });
+
   it('see that there are no tools or documents, as in transformers', () => {
     expect(rendered({ chatTemplate: '{% if tools is none and documents is none %}b{% endif %}' })).toBe('b');
   });
