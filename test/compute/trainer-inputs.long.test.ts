@@ -1,4 +1,5 @@
 /** Hunts and studies take no result from before a change of a Python trainer's packages or data. */
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -67,4 +68,45 @@ test("the key follows a trainer's packages and data, and the id of a run does no
     expect(after.digest !== before.digest, JSON.stringify(change)).toBe(isNew);
     expect(after.data).toEqual(before.data);
   }
+});
+
+/** Prints whether the digest of a trainer with this code changes with this file. */
+const changeOneFile = `
+import json, pathlib, sys
+from orrery_trainer.outside_inputs import digest_outside_inputs
+
+for index, (code, name) in enumerate(json.loads(sys.argv[2])):
+    folder = pathlib.Path(sys.argv[1], str(index))
+    (folder / name).parent.mkdir(parents=True)
+    (folder / "train.py").write_text(code)
+    digests = set()
+    for text in "12":
+        (folder / name).write_text(text)
+        digests.add(digest_outside_inputs(str(folder), ["train.py"]))
+    print(json.dumps(len(digests) == 2))
+`;
+
+test('the subfolders that a trainer names count, unless they hold output (needs numpy)', (context) => {
+  needs(context, 'numpy');
+  const cases = [
+    ['ImageFolder("data")', 'data/cats/1.png', true],
+    ['Path("data") / "train.csv"', 'data/train.csv', true],
+    ['f"data/{site}.csv"', 'data/north.csv', true],
+    ['f"./data/sites/ward-{site}.csv"', 'data/sites/ward-1.csv', true],
+    ['glob("data/*/*.png")', 'data/cats/1.png', true],
+    ['ImageFolder("data")', 'notes/1.txt', false],
+    ['"", ".", "./", "/", "..", "../", "data/.."', 'data/1.txt', false],
+    ['SummaryWriter("runs/first")', 'runs/first/events', false],
+    ['f"checkpoints/{step}.pt"', 'checkpoints/1.pt', false],
+    ['"hunts"', 'hunts/ledger.sqlite', false],
+    ['"first"', 'first/scenario.resolved.yaml', false],
+    ['"data"', 'data/.cache/index', false],
+    ['"data"', 'data/__pycache__/load.pyc', false],
+  ] as const;
+  const asked = JSON.stringify(cases.map(([code, name]) => [code, name]));
+  const answers = execFileSync(python, ['-B', '-c', changeOneFile, temporaryFolder(), asked], {
+    cwd: join(import.meta.dirname, '../../sdk/python'),
+    encoding: 'utf8',
+  }).split('\n');
+  expect(cases.map(([code, name], index) => [code, name, answers[index] === 'true'])).toEqual(cases);
 });
