@@ -15,7 +15,7 @@ export interface ModuleView {
   /** The roles whose nodes share their accounts with wallets. */
   readonly sharingRoles: readonly string[];
   /** What `chain account` adds; undefined for an account that the module does not know. */
-  account(reader: Reader, id: string): Promise<AccountPart | undefined>;
+  account(entries: State | Reader, id: string): Promise<AccountPart | undefined>;
   /** Adds the tokens that its entries hold for accounts. */
   addLocks(state: State, balances: Balances): void;
   jobs(state: State): JobSummary[];

@@ -2,7 +2,6 @@
 import { type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { alignRows } from '../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
-import { clockOf } from '../../../protocols/chain/ledger/clock.ts';
 import {
   accountKey,
   candidatesKey,
@@ -32,7 +31,7 @@ import { standingOf, validatorsOf, type Standing, type Validator } from './nodes
 import { ChainFailed, ignoreChainFailure, type Shown } from './outcomes.ts';
 import { describePauses } from './pauses.ts';
 import { openReader, readerOf, type Reader } from './reader.ts';
-import { readState, readStateIfListed } from './state.ts';
+import { readState, readStateIfListed, type State } from './state.ts';
 import { accountToRead } from './wallets.ts';
 
 /** Undefined unless the validator proves that the member's account has replaced its vote key. */
@@ -145,8 +144,7 @@ function sanctionOf({ isTombstoned, jailedUntil }: ValidatorEntry): string | und
 }
 
 /** The state has no list of an account's jobs and proposals, so all of it is read. */
-async function locksOf({ views }: Call, reader: Reader, id: string): Promise<AccountPart> {
-  const state = await readStateIfListed(reader);
+function locksOf({ views }: Call, state: State | undefined, id: string): AccountPart {
   if (state === undefined) {
     return {
       json: { escrow: null, deposits: null },
@@ -165,12 +163,15 @@ async function locksOf({ views }: Call, reader: Reader, id: string): Promise<Acc
 export async function account(call: Call, name: string): Promise<Shown> {
   const id = accountToRead(name, call);
   const reader = await readerOf(call);
-  const { entry, header } = await reader.read(accountKey(id));
-  const stake = await reader.entry(stakeKey(id));
-  const registered = await reader.entry(validatorKey(id));
-  const earned = await reader.entry(reputationKey(id));
-  const reputation =
-    earned && decayed(earned, Math.max(clockOf(header), earned.at), (await reader.need(parametersKey)).entry).score;
+  const state = await readStateIfListed(reader);
+  // Single proofs may be of different blocks, and would count tokens twice that have moved between them.
+  const entries = state ?? reader;
+  const entry = await entries.entry(accountKey(id));
+  const stake = await entries.entry(stakeKey(id));
+  const registered = await entries.entry(validatorKey(id));
+  const earned = await entries.entry(reputationKey(id));
+  const parameters = earned && (await entries.entry(parametersKey));
+  const reputation = earned && parameters && decayed(earned, Math.max(entries.clock, earned.at), parameters).score;
   const balance = decimal(entry?.balance ?? 0);
   const nonce = entry?.nonce ?? 0;
   const bonded = decimal(stake?.bonded ?? 0);
@@ -182,8 +183,8 @@ export async function account(call: Call, name: string): Promise<Shown> {
     isTombstoned: registered.isTombstoned,
   };
   const last = nonce === 0 ? null : entry!.last;
-  const answers = await Promise.all(call.views.map((view) => view.account(reader, id)));
-  const parts = [await locksOf(call, reader, id), ...answers.filter((part) => part !== undefined)];
+  const answers = await Promise.all(call.views.map((view) => view.account(entries, id)));
+  const parts = [locksOf(call, state, id), ...answers.filter((part) => part !== undefined)];
   const json = {
     account: id,
     exists: entry !== null,

@@ -42,6 +42,21 @@ it('a read follows handovers from the checkpoint, and names what it trusted', as
   expect(await served.chain('block', '9')).toMatchObject({ exitCode: 20, json: { reason: 'notFinal' } });
 });
 
+it('an account is shown as of one block, although stake is bonded while it is read', async () => {
+  const served = await ServedLedger.open();
+  served.isLive = false;
+  await served.chain('stake', '100', '--from', 'bob', '--no-wait');
+  const finalizeAfter = <Result>(result: Result): Result => {
+    served.finalize();
+    return result;
+  };
+  served.forgeries = { 'chain.prove': finalizeAfter, 'chain.entries': finalizeAfter };
+  const { out } = await served.inWords('account', 'bob');
+  const tokens = [...out.matchAll(/^(?:balance|bonded) +(\d+)$/gmu)].map(([, amount]) => Number(amount));
+  expect([[500], [399, 100]]).toContainEqual(tokens);
+  expect(out).toMatch(/As of block \d/u);
+});
+
 it('every forged answer is refused with its reason', async () => {
   const { served, trusted } = await afterHandover();
   const { state, set, digest } = served.tip;
@@ -50,7 +65,7 @@ it('every forged answer is refused with its reason', async () => {
     const forged = withChanges(state, [[key, rich]]);
     return { key, value: rich, proof: prove(forged, key), header: { ...served.tip.header, state: rootOf(forged) } };
   };
-  const account = ['account', 'bob'];
+  const account = ['prove', 'account/bob', served.file('proof.json')];
   const cases: [reason: string, verb: string[], forgeries: ServedLedger['forgeries']][] = [
     ['badProof', account, { 'chain.prove': (real) => ({ ...real, value: rich }) }],
     ['badProof', account, { 'chain.prove': (real) => ({ ...real, value: null }) }],
@@ -95,7 +110,7 @@ it('every forged answer is refused with its reason', async () => {
       json: { error: 'notVerified', reason },
     });
   }
-  served.forgeries = { 'chain.prove': () => ({ header: 1 }) };
+  served.forgeries = { 'chain.prove': () => ({ header: 1 }), 'chain.entries': () => ({}) };
   expect(await served.chain('account', 'bob')).toMatchObject({ exitCode: 22, json: { reason: 'notValidator' } });
 });
 

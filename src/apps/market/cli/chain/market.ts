@@ -23,6 +23,7 @@ import type { AccountPart, ModuleView } from '../../../chain/cli/module-view.ts'
 import { ChainFailed, type Shown } from '../../../chain/cli/outcomes.ts';
 import { readerOf, type Reader } from '../../../chain/cli/reader.ts';
 import { shownJob } from '../../../chain/cli/reading.ts';
+import type { State } from '../../../chain/cli/state.ts';
 import { accountToRead } from '../../../chain/cli/wallets.ts';
 import { addLocks } from '../overview/from-state.ts';
 import { readSummariesOfWork, shownMarketJob, workJson } from '../overview/one-job.ts';
@@ -195,8 +196,8 @@ export async function showMarket(call: Call, name: string | undefined): Promise<
   return (await shownMarketJob(reader, id)) ?? shownParty(reader, id, parameters.sweepBlocks);
 }
 
-async function stakeOf(reader: Reader, account: string): Promise<AccountPart | undefined> {
-  const member = await reader.entry(memberKey(account));
+async function stakeOf(entries: State | Reader, account: string): Promise<AccountPart | undefined> {
+  const member = await entries.entry(memberKey(account));
   if (member === null) return undefined;
   const { role, standing, stake, locked } = memberJson(account, member);
   return {
