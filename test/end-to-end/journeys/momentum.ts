@@ -42,7 +42,13 @@ export const hub = role('hub', {
     velocity: null as Vector | null,
     updates: [] as MergePart[],
   },
-  start: (node, { delivered }) => deliver(node, delivered),
+  // The velocity is saved with its model, so that a restart cannot leave the two from different rounds.
+  disk: { stepped: null as { round: number; weights: Vector; velocity: Vector } | null },
+  start(node, { delivered, stepped }) {
+    if (stepped === null) return deliver(node, delivered);
+    node.set({ velocity: stepped.velocity });
+    deliver(node, { round: stepped.round, weights: stepped.weights });
+  },
   on: {
     delivered({ round, weights }, node) {
       if (round >= node.options.training.rounds) return node.finish();
@@ -76,7 +82,10 @@ export const hub = role('hub', {
       });
     },
     summed({ round, tag, vector }, node) {
-      if (tag !== 'velocity') return deliver(node, { round, weights: vector });
+      if (tag !== 'velocity') {
+        node.save({ stepped: { round, weights: vector, velocity: node.state.velocity! } });
+        return deliver(node, { round, weights: vector });
+      }
       node.set({ velocity: vector });
       sum(node, {
         round,
