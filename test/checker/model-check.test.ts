@@ -186,6 +186,25 @@ describe('paths', () => {
     ]).toEqual([[0, 3, 1], [0, 3, 1], [], null, null]);
   });
 
+  it.each([
+    [[3, 4], '0/1'],
+    [[4, 2], '1/0/1'],
+    [[4, 5, 9], '2'],
+  ])('name their initial state among %j, so that %s repeats the violation', (firstStates, text) => {
+    // The token stops from the fourth place on, so only one initial state leads to a violation.
+    const model = {
+      ...withProperties('stays on'),
+      init: () => firstStates,
+      actions: (state: number) => (state >= 4 ? [] : token.actions(state)),
+    };
+    for (const order of ['bfs', 'dfs'] as const) {
+      expect(check(model, {}, order).verdicts).toMatchObject([{ verdict: 'fails', path: text }]);
+    }
+    const path = followPath(model, pathNumbers(text)!);
+    if ('refused' in path) throw new Error(path.refused);
+    expect(judgePath(model, path)).toMatchObject([{ verdict: 'fails', because: 'it lies at 9' }]);
+  });
+
   it('of one seed are one path, a longer one beginning with the shorter', () => {
     const [short, long] = [randomWalk(token, 3, 2), randomWalk(token, 3, 30)];
     expect(pathText(long).startsWith(pathText(short))).toBe(true);

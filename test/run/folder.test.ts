@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { firstDifference } from '../../src/judge/first-difference.ts';
 import { recordsPerSegment } from '../../src/judge/trace-format.ts';
 import { TraceWriter } from '../../src/judge/trace.ts';
@@ -161,6 +161,39 @@ describe('a run folder', () => {
     for (const name of ['trace', 'observations', 'journal.jsonl']) {
       expect(statSync(join(path, name)).mode & 0o777, name).toBe(0o600);
     }
+  });
+
+  it('lets other users read only the files without private data, while it runs and afterwards', () => {
+    skipWithout('fileModes');
+    // A strict umask would hide a wrong mode.
+    const umask = process.umask(0o022);
+    onTestFinished(() => void process.umask(umask));
+    const folder = new RunFolder({ path: join(temporaryFolder(), 'run'), measures });
+    const writer = new TraceWriter({
+      header: smallHeader,
+      sha256: sha256Node,
+      onSegment: (segment) => folder.appendSegment(segment),
+    });
+    folder.openTrace(writer);
+    folder.witness(() => writer.sequence);
+    folder.writeScenario('name: tiny\n');
+    folder.writeInput('rows.csv', Uint8Array.of(1));
+    folder.writeModel(Uint8Array.of(1));
+    folder.writeTable('dealtRows', [Uint8Array.of(1)]);
+    folder.writeTable('attendance', [Uint8Array.of(1)]);
+    writer.append(1, 0, 0, encode('private'));
+    folder.show({ virtualUs: 1, events: 1 });
+
+    // Every file is private unless it is listed here, so a new file needs a decision.
+    const hashTables = ['trace.segments', 'observations.segments'];
+    const shared = new Set([...hashTables, 'measures.csv', 'scenario.resolved.yaml', 'verdict.json', lockFileName]);
+    const exposedIn = (path: string) =>
+      readdirSync(path).filter((name) => !shared.has(name) && (statSync(join(path, name)).mode & 0o077) !== 0);
+    expect(readdirSync(folder.writtenPath)).toEqual(expect.arrayContaining(['progress', 'events', 'trace']));
+    expect(exposedIn(folder.writtenPath)).toEqual([]);
+    const hashes = writer.finish();
+    folder.finish(verdictOf(hashes.trace), hashes);
+    expect(exposedIn(folder.path)).toEqual([]);
   });
 
   it('needs an opened trace before its segments, and its hashes at the end', () => {

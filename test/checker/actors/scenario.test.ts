@@ -11,6 +11,8 @@ import { registerClient } from '../../../examples/register-client.ts';
 import singleCopyRegister from '../../../examples/single-copy-register.ts';
 import { systems } from '../../../src/actors/systems.ts';
 import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
+import { ActorSystem } from '../../../src/checker/actors/actor-model.ts';
+import { faultsOfCrashes, type PathStep } from '../../../src/checker/actors/scenario.ts';
 import { nodesOf, type Budgets, type CheckedSystem } from '../../../src/checker/actors/system.ts';
 import type { ScenarioText } from '../../../src/checker/model.ts';
 import { choose } from '../../../src/kernel/draws.ts';
@@ -93,6 +95,30 @@ describe('a counterexample as a scenario', () => {
     expect('files' in text && text.files.get('scenario.yaml')).toContain('powerOff');
     const end = await runOf(text);
     expect([end.verdict, end.findings[0]!.property]).toEqual(['fail', promise]);
+  });
+
+  it('restarts each node at its own step, in every order of five crashes and restarts of three nodes', () => {
+    const system = new ActorSystem({ nodes: nodesOf([{ role: forgetfulServer, count: 3 }]), network: 'unordered' });
+    const times = [1_000, 2_000, 3_000, 4_000, 5_000];
+    for (let order = 0; order < 3 ** times.length; order += 1) {
+      const expected: object[] = [];
+      const down = new Map<number, { index: number; fault: object }>();
+      // Each digit names the node of a step. That node crashes if it is up, and restarts if it is down.
+      const steps = Array.from(order.toString(3).padStart(times.length, '0'), Number).map((node, index) => {
+        const crash = down.get(node);
+        if (crash === undefined) {
+          const powerOff = { id: `${forgetfulServer.name}-0${node}` };
+          const fault = { id: `crash-${expected.length + 1}`, at: `${index + 1}ms`, powerOff };
+          expected.push(fault);
+          down.set(node, { index, fault });
+        } else {
+          Object.assign(crash.fault, { restart: `${index - crash.index}ms` });
+          down.delete(node);
+        }
+        return { index, node, move: { kind: crash === undefined ? 'crash' : 'restart' } } as PathStep;
+      });
+      expect(faultsOfCrashes(system, steps, times)).toEqual(expected);
+    }
   });
 
   it('gives timers the time that they need', async () => {

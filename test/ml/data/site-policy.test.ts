@@ -1,5 +1,6 @@
 /** No scenario makes a site's rows, counts or refusal tell the value of one person. */
 import { hash } from 'node:crypto';
+import { posix } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { SiteParts } from '../../../src/ml/data/sites/site-data.ts';
@@ -267,6 +268,18 @@ test.each([
 ])('the pattern %s allows %s: %s', (pattern, path, isAllowed) => {
   expect(allowsFile({ ...defaultPolicy, files: [pattern] }, path)).toBe(isAllowed);
 });
+
+test.each(['*', '*.csv', 'a*', 'a*.csv', '*a*b*', '*/b.csv', 'a/*.csv', '*/*/*', '**/b.csv', 'a/**/*.csv', '**/a/b*'])(
+  "the pattern %s allows what Node's glob matches, and all that is in a matched folder",
+  (pattern) => {
+    const folders = ['', 'a/', 'b/', 'ab/', 'a/a/', 'a/b/', 'b/a/'];
+    const paths = folders.flatMap((folder) => ['a.csv', 'b.csv', 'ab.csv', 'b.txt'].map((name) => folder + name));
+    const isMatched = (path: string): boolean =>
+      path !== '.' && (posix.matchesGlob(path, pattern) || isMatched(posix.dirname(path)));
+    const allowed = paths.filter((path) => allowsFile({ ...defaultPolicy, files: [pattern] }, path));
+    expect(allowed).toEqual(paths.filter(isMatched));
+  },
+);
 
 test.each([
   [{ mean: 50, deviation: 8 }, 0],

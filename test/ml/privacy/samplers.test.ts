@@ -8,8 +8,8 @@ import { randomBytes } from '../../support/random.ts';
 const seed = randomBytes(32);
 const count = 300_000;
 
-function entropy() {
-  const cipher = createCipheriv('aes-256-ctr', seed, new Uint8Array(16));
+function entropy(key: Uint8Array = seed) {
+  const cipher = createCipheriv('aes-256-ctr', key, new Uint8Array(16));
   return (bytes: number) => cipher.update(new Uint8Array(bytes));
 }
 
@@ -40,6 +40,26 @@ test.each([1, 2, 5, 129])('each integer has its probability at the deviation %d'
       Math.exp(-0.5 * (value / deviation) ** 2) / (deviation * Math.sqrt(2 * Math.PI)),
     );
   }
+});
+
+test.each([1, 3, 64])('the frequencies at the deviation %d pass a χ² test against the exact weights', (deviation) => {
+  const draws = 60_000;
+  // Everything beyond three deviations is counted with the outermost integer, so that no expected count is small.
+  const edge = 3 * deviation;
+  const cellOf = (value: number) => edge + Math.max(-edge, Math.min(edge, value));
+  const weights = new Float64Array(2 * edge + 1);
+  for (let value = -20 * deviation; value <= 20 * deviation; value += 1) {
+    weights[cellOf(value)]! += Math.exp(-0.5 * (value / deviation) ** 2);
+  }
+  const found = new Float64Array(weights.length);
+  for (const value of noise(deviation, draws, entropy(new Uint8Array(32)))) found[cellOf(value)]! += 1;
+
+  const total = weights.reduce((sum, weight) => sum + weight);
+  const expected = weights.map((weight) => (draws * weight) / total);
+  const chiSquared = expected.reduce((sum, mean, cell) => sum + (found[cell]! - mean) ** 2 / mean, 0);
+  // χ² with k degrees of freedom exceeds k + 2√(kx) + 2x with a probability below e^−x (Laurent and Massart, 2000).
+  const freedom = weights.length - 1;
+  expect(chiSquared).toBeLessThan(freedom + 2 * Math.sqrt(freedom * 10) + 2 * 10);
 });
 
 test.each([65_537, deviationMax])('noise of the deviation %d is normal, and has random lowest bits', (deviation) => {

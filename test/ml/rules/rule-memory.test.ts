@@ -24,6 +24,20 @@ describe('a memory', () => {
     }
   });
 
+  test.each([Float32Array, Float64Array])('stores only the numbers of a view, wherever it lies (%#)', (Floats) => {
+    const numbers = [1.5, -2, Number.NaN, 4, 5];
+    const whole = Floats.from(numbers);
+    for (let begin = 0; begin <= numbers.length; begin += 1) {
+      for (let end = begin; end <= numbers.length; end += 1) {
+        const expected = { part: Floats.from(numbers.slice(begin, end)), whole };
+        const bytes = encodeMemory({ part: whole.subarray(begin, end), whole });
+        expect(decodeMemory(bytes)).toEqual(expected);
+        // The stored bytes may be a view too, at an address that no float may have.
+        expect(decodeMemory(Uint8Array.of(0, ...bytes).subarray(1))).toEqual(expected);
+      }
+    }
+  });
+
   test('has the same bytes whichever NaN a processor has computed', () => {
     const withBits = (high: number) => ({
       floats: new Float32Array(Uint32Array.of(high).buffer),
