@@ -159,7 +159,7 @@ export class RunFolder implements RunRecorder {
   }
 
   writeRecording(bytes: Uint8Array): void {
-    this.#write(runFiles.recording, bytes);
+    this.#writePieces(runFiles.recording, [bytes]);
   }
 
   writeModel(...pieces: Uint8Array[]): void {

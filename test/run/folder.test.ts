@@ -179,6 +179,7 @@ describe('a run folder', () => {
     folder.writeScenario('name: tiny\n');
     folder.writeInput('rows.csv', Uint8Array.of(1));
     folder.writeModel(Uint8Array.of(1));
+    folder.writeRecording(Uint8Array.of(1));
     folder.writeTable('dealtRows', [Uint8Array.of(1)]);
     folder.writeTable('attendance', [Uint8Array.of(1)]);
     writer.append(1, 0, 0, encode('private'));
