@@ -55,6 +55,12 @@ test.each([
   expect(neverRun.filter(fitsInTurn)).toEqual(skipped.filter(fitsInTurn));
 });
 
+test('every turn leaves room for the tests of a change', () => {
+  const always = [...filesOf({}), ...makePlan({ tier: '--ci' }).files.filter((file) => !rotating.includes(file))];
+  const roomSeconds = ciSecondsMax - sumSeconds(always, costs) - turnSecondsMax;
+  expect(roomSeconds, 'let more files rotate (tiers.ts)').toBeGreaterThanOrEqual(100);
+});
+
 test('only the first part of --all measures coverage', () => {
   expect(makePlan({ tier: '--all', part: '1/3' }).covered).toContain('test/judge/end-bounds.test.ts');
   expect(makePlan({ tier: '--all', part: '2/3' }).covered).toBeUndefined();

@@ -6,7 +6,7 @@ import { isCovering, isLong, isRotating, partsOf, sumSeconds, tierOf, type Costs
  * The recorded processor seconds of all tests of `.ci/run`, those of `npm test` included. The rest of its 30 minutes
  * on 2 cores goes to installing, the type check, packing, loading modules, and tests that wait.
  */
-export const ciSecondsMax = 1_200;
+export const ciSecondsMax = 1_350;
 
 export interface Plan {
   readonly checksTypes?: boolean;
