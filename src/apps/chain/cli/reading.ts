@@ -170,8 +170,8 @@ export async function account(call: Call, name: string): Promise<Shown> {
   const stake = await entries.entry(stakeKey(id));
   const registered = await entries.entry(validatorKey(id));
   const earned = await entries.entry(reputationKey(id));
-  const parameters = earned && (await entries.entry(parametersKey));
-  const reputation = earned && parameters && decayed(earned, Math.max(entries.clock, earned.at), parameters).score;
+  const scoreRules = earned && (await entries.entry(parametersKey));
+  const reputation = earned && scoreRules && decayed(earned, Math.max(entries.clock, earned.at), scoreRules).score;
   const balance = decimal(entry?.balance ?? 0);
   const nonce = entry?.nonce ?? 0;
   const bonded = decimal(stake?.bonded ?? 0);
