@@ -243,7 +243,8 @@ function fieldsAcceptance(
   ): boolean => {
     // Enumerable fields are already validated. Checking them again would double the work at each level of nesting.
     if (typeof name === 'string' && Object.prototype.propertyIsEnumerable.call(map, name)) return true;
-    const isThere = name === '__proto__' ? Object.hasOwn(map, name) : name in map;
+    // Every object inherits names such as `toString`, which are then no fields of it.
+    const isThere = name in Object.prototype ? Object.hasOwn(map, name) : name in map;
     return isThere ? fields.get(name)!(map[name]) : SchemaAST.isOptional(type);
   };
   // The field order of the previous value, which the next value usually shares.

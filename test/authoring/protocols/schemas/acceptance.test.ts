@@ -157,6 +157,13 @@ describe('what arrives is accepted as effect accepts it', () => {
     expect(values.map(meantBy(schema))).toEqual([true, false, false, false, true]);
   });
 
+  it.each(Object.getOwnPropertyNames(Object.prototype))('where an optional field is named %s', (name) => {
+    const schema = messageWith(Schema.Struct({ [name]: Schema.optionalKey(Schema.Int) }));
+    const values = [{}, { [name]: 1 }, { [name]: '1' }].map((part) => ({ kind: 'Any', part }));
+    expect(values.map(makeValidator(schema))).toEqual([true, true, false]);
+    expect(values.map(meantBy(schema))).toEqual([true, true, false]);
+  });
+
   it('and a check of its own is only asked about what effect would ask it', () => {
     const json = Schema.String.check(Schema.makeFilter((text) => JSON.parse(text) !== null));
     const forms = [
