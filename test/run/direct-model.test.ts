@@ -62,12 +62,13 @@ test('that property fails if the workers of one world train differently in one r
       train.run(input.round === 3 ? { ...input, rate: input.rate * 1.01 } : input, context);
     return new Map([...tasks].map(([name, task]) => [name, task === train ? { ...train, run } : task]));
   };
-  const checking = await fc.assert(sameModel(new TuningProject(), plant), {
-    numRuns: 3,
-    maxSkipsPerRun: 5,
-    endOnFailure: true,
-  });
-  await expect(checking).rejects.toMatchObject({ cause: { name: 'AssertionError' } });
+  const check = async () =>
+    await fc.assert(sameModel(new TuningProject(), plant), {
+      numRuns: 3,
+      maxSkipsPerRun: 5,
+      endOnFailure: true,
+    });
+  await expect(check()).rejects.toMatchObject({ cause: { name: 'AssertionError' } });
 });
 
 test.each(sampled(Object.entries(effectiveKeys), 12))(

@@ -167,7 +167,7 @@ test.skipIf(chromiumPath === undefined)(
     onTestFinished(() => browser.close());
     const page = await openPage(browser, { ignoreHTTPSErrors: true });
     for (const carrier of ['sse', 'websocket'] as const) {
-      const served = await serve(carrier);
+      const served = await serve(carrier, { decoyFolder: folderWith('index.html', '<html>A site</html>') });
       const ticket = validTicket();
       await page.goto(`https://127.0.0.1:${served.port}/`);
       const heard = page.evaluate(
