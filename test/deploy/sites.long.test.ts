@@ -54,7 +54,7 @@ it('a site without data does not start, and the others go on without one that ha
   const project = await deployed(tableSites, [patients(9).replace('age', 'years'), patients(9), patients(9)]);
   expect(await project.load('worker-00')).toContain('worker-00 has no data');
   const [, ofAggregator, ofSite] = (await train(project, ['far/site-0', 'far/site-1', 'far/site-2'])).logs;
-  expect(ofAggregator).toContain('worker-00 is refused: its table lacks the column');
+  expect(ofAggregator).toContain('worker-00 is left out, because its table lacks the column');
   expect(ofAggregator).not.toContain('years');
   expect(ofSite).toContain('years');
 });
@@ -69,5 +69,5 @@ it('only workers start a trainer, each in its own site, and one with another mod
   }
   const { weight, logs } = await train(project, ['far/site-0', 'far/site-1/own.json', 'far/site-2']);
   expect(weight).toBe(2);
-  expect(logs[1]).toContain('worker-02 is refused: its trainer has another model, without w of the shape [1]');
+  expect(logs[1]).toContain('worker-02 is left out, because its trainer has another model, without w of the shape [1]');
 });

@@ -9,18 +9,19 @@ import type { Micros } from '../../kernel/time.ts';
 import type { AsynchronousOptions } from '../../protocols/asynchronous/options.ts';
 import { endingIn, endingKey, type Ending } from '../../protocols/asynchronous/records.ts';
 import { isExcluded } from '../../protocols/learning/learner/attendance.ts';
-import * as coordination from '../../protocols/learning/learner/coordinator.ts';
-import { coordinatorOf, type KnownSite } from '../../protocols/learning/learner/coordinator.ts';
+import { describeLackOfSites, namesOf } from '../../protocols/learning/learner/coordinator.ts';
 import { observeFinalModel } from '../../protocols/learning/learner/delivery.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { hasReported, poolReports } from '../../protocols/learning/learner/pooling.ts';
 import { judgeSilence, ruleInPeriods } from '../../protocols/learning/learner/silence.ts';
+import * as table from '../../protocols/learning/learner/site-table.ts';
+import { siteTableOf, type KnownSite } from '../../protocols/learning/learner/site-table.ts';
 import { replaceSpending, spendingOf } from '../../protocols/learning/private-training/spending.ts';
 import { defined } from '../../protocols/learning/round-commit/carried.ts';
 import type { Server, ServerStep } from './serving.ts';
 import type { EventOf } from './step.ts';
 
-/** What the server keeps beside its coordinator of sites. */
+/** What the server keeps beside its table of sites. */
 export interface Polling {
   /** The number of the latest poll. */
   readonly poll: number;
@@ -45,11 +46,11 @@ const ruleOf = (options: AsynchronousOptions) =>
   ruleInPeriods(pollsPerPatience, pollPeriodUs(options), options.awaitSites);
 
 /** The fields of the server's first state, in a training that needs them. */
-export function startSites(input: StartInput, options: AsynchronousOptions): Pick<Server, 'coordinator' | 'polling'> {
-  const { coordinator } = coordination.startCoordinator(input, options, { leftOut: null });
+export function startSites(input: StartInput, options: AsynchronousOptions): Pick<Server, 'siteTable' | 'polling'> {
+  const { siteTable } = table.startSiteTable(input, options, { leftOut: null });
   const isSubmitted = 'trainingRun' in input.config;
   const polling = { poll: 0, servedAfterPoll: {}, poolSincePoll: null, ending: {}, hasEndedBefore: false, isSubmitted };
-  return coordinator === undefined ? {} : { coordinator, polling };
+  return siteTable === undefined ? {} : { siteTable, polling };
 }
 
 const pollingOf = ({ polling }: Server): Polling => polling!;
@@ -70,20 +71,20 @@ const isAfterServing = (server: Server, site: NodeId, poll: number): boolean =>
 
 /** Whether the first assignments still wait for a site, so that an early site does not train the model alone. */
 export function awaitsStart(server: Server): boolean {
-  if (server.coordinator === undefined || server.model!.version > 0 || server.buffer.length > 0) return false;
-  return coordination.listUnheard(server).length > 0;
+  if (server.siteTable === undefined || server.model!.version > 0 || server.buffer.length > 0) return false;
+  return table.listUnheard(server).length > 0;
 }
 
 const canTrain = ({ leftOut, presence }: KnownSite): boolean => leftOut === null && presence !== 'absent';
 
 /** The workers of which updates can still be expected. */
-export const listAbleWorkers = ({ coordinator, options }: Server): NodeId[] =>
-  coordinator === undefined ? learnersOf(options) : coordination.namesOf(coordinator.others.filter(canTrain));
+export const listAbleWorkers = ({ siteTable, options }: Server): NodeId[] =>
+  siteTable === undefined ? learnersOf(options) : namesOf(siteTable.others.filter(canTrain));
 
 /** Whether the server knows of no site at all. It may then be cut off itself, and goes on waiting. */
 export const isIsolated = (server: Server): boolean =>
   !pollingOf(server).isSubmitted &&
-  coordinatorOf(server).others.every(({ leftOut, presence }) => leftOut === null && presence === 'absent');
+  siteTableOf(server).others.every(({ leftOut, presence }) => leftOut === null && presence === 'absent');
 
 /** Asks some sites how they are doing. */
 export function sendPoll(step: ServerStep, sites: readonly NodeId[]): void {
@@ -95,13 +96,13 @@ export function sendPoll(step: ServerStep, sites: readonly NodeId[]): void {
 /** Begins the next period of polling. */
 export function pollSites(step: ServerStep): void {
   const { state } = step;
-  coordination.countPeriod(step, ruleOf(state.options));
+  table.countPeriod(step, ruleOf(state.options));
   sendPoll(step, learnersOf(state.options));
-  if (awaitsStart(state)) coordination.warnOfUnheard(step, pollsPerPatience);
+  if (awaitsStart(state)) table.warnOfUnheard(step, pollsPerPatience);
 }
 
 function noteAnswer(step: ServerStep, { from, message }: EventOf<'SiteAnswered'>): void {
-  coordination.noteStatus(step, from, { leftOut: message.leftOut, isFailing: message.isFailing === true });
+  table.noteStatus(step, from, { leftOut: message.leftOut, isFailing: message.isFailing === true });
 }
 
 /** Takes a site's answer during the training, and sends the model to evaluate again if the site lacks it. */
@@ -114,10 +115,10 @@ export function takeAnswer(step: ServerStep, event: EventOf<'SiteAnswered'>): vo
   const { evaluation, poll } = message;
   const { version: round, weights } = state.evaluated!;
   if (evaluation?.version !== round || evaluation.digest !== weights.blob) {
-    const isMissed = isAfterServing(state, from, poll) && !hasReported(coordinatorOf(state).reports, from, round);
-    if (isMissed) sendForEvaluation(step, coordination.findOther(state, from)!);
+    const isMissed = isAfterServing(state, from, poll) && !hasReported(siteTableOf(state).reports, from, round);
+    if (isMissed) sendForEvaluation(step, table.findOther(state, from)!);
   } else if (evaluation.report !== null) {
-    coordination.noteReport(step, from, { round, report: evaluation.report });
+    table.noteReport(step, from, { round, report: evaluation.report });
   }
 }
 
@@ -136,23 +137,23 @@ export function openPool(step: ServerStep): void {
   const { version, weights } = step.state.model!;
   step.set({ evaluated: { version, weights } });
   change(step, { poolSincePoll: pollingOf(step.state).poll });
-  for (const other of coordinatorOf(step.state).others) sendForEvaluation(step, other);
+  for (const other of siteTableOf(step.state).others) sendForEvaluation(step, other);
 }
 
 /** A silent site is awaited for `patience`, and one that answers without figures for `awaitSites`. */
 export function isPoolComplete(server: Server): boolean {
   const { poll, poolSincePoll } = pollingOf(server);
   if (judgeSilence(ruleOf(server.options), poll - poolSincePoll!) === 'absent') return true;
-  const { others, reports } = coordinatorOf(server);
+  const { others, reports } = siteTableOf(server);
   return others.every((other) => hasReported(reports, other.site, server.evaluated!.version) || !isEvaluator(other));
 }
 
 /** Observes the pooled figures, and keeps them for the end. */
 export function closePool(step: ServerStep): void {
   const { version: round, weights } = step.state.evaluated!;
-  const evaluation = poolReports(coordinatorOf(step.state).reports, { round });
-  coordination.closePool(step, { round, weights }, evaluation);
-  coordination.changeCoordinator(step, { reports: {} });
+  const evaluation = poolReports(siteTableOf(step.state).reports, { round });
+  table.closePool(step, { round, weights }, evaluation);
+  table.changeSiteTable(step, { reports: {} });
   step.set({ reported: weights });
   change(step, { poolSincePoll: null, ending: defined({ evaluation }) });
 }
@@ -161,15 +162,15 @@ export function closePool(step: ServerStep): void {
 
 /** Makes the present model the last one, because no buffer can be applied any more. */
 export function stopForLackOfSites(step: ServerStep): void {
-  const missing = coordinatorOf(step.state).others.filter((other) => !canTrain(other));
-  coordination.stopTraining(step, coordination.describeLackOfSites(missing));
+  const missing = siteTableOf(step.state).others.filter((other) => !canTrain(other));
+  table.stopTraining(step, describeLackOfSites(missing));
 }
 
 function finalModelOf(server: Server) {
   const { version: round, ...model } = server.model!;
   const { evaluation, lineage } = pollingOf(server).ending;
   const lastModel = { ...model, round, evaluation: evaluation?.round === round ? evaluation : undefined };
-  return { ...coordination.completeFinalModel(server, lastModel), ...defined({ lineage }) };
+  return { ...table.completeFinalModel(server, lastModel), ...defined({ lineage }) };
 }
 
 /** Fixes the reasons of the sites that are left out, so that all sites get the same result. */
@@ -193,7 +194,7 @@ export function restoreEnding(step: ServerStep, records: ValueMap): void {
   const { polling, options, model } = step.state;
   const ending = polling && endingIn(records);
   if (ending?.rounds !== options.rounds || ending.version !== model?.version) return;
-  coordination.changeCoordinator(step, { stopped: ending.stopped ?? null, spending: spendingOf(ending) });
+  table.changeSiteTable(step, { stopped: ending.stopped ?? null, spending: spendingOf(ending) });
   change(step, { ending, hasEndedBefore: true });
 }
 
@@ -211,7 +212,7 @@ export function deliverLastModel(step: ServerStep): void {
     fixLineage(step);
     step.issue(...observeFinalModel(step.state, finalModelOf(step.state)));
   }
-  for (const other of coordinatorOf(step.state).others) if (other.hasSpoken) deliverTo(step, other);
+  for (const other of siteTableOf(step.state).others) if (other.hasSpoken) deliverTo(step, other);
 }
 
 /**
@@ -222,5 +223,5 @@ export function takeLateAnswer(step: ServerStep, event: EventOf<'SiteAnswered'>)
   const { from, message } = event;
   noteAnswer(step, event);
   if (message.poll === 0) sendPoll(step, [from]);
-  else if (isAfterServing(step.state, from, message.poll)) deliverTo(step, coordination.findOther(step.state, from)!);
+  else if (isAfterServing(step.state, from, message.poll)) deliverTo(step, table.findOther(step.state, from)!);
 }

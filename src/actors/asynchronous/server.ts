@@ -40,7 +40,7 @@ const fromWorkers = <const Action extends string>(action: Action) =>
 const fromSites = <const Action extends string>(action: Action) =>
   [{ guard: 'isFromSite', actions: action }, { actions: 'rejectStranger' }] as const;
 
-const hasSites = ({ context }: Given): boolean => context.coordinator !== undefined;
+const hasSites = ({ context }: Given): boolean => context.siteTable !== undefined;
 const isFromWorker = ({ context, event }: Given): boolean => 'from' in event && serving.isWorker(context, event.from);
 
 const { actions } = stepActions(

@@ -34,9 +34,9 @@ import {
 } from '../../protocols/asynchronous/rules.ts';
 import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols/asynchronous/tasks.ts';
 import { evaluateCommand, firstWeightsCommand } from '../../protocols/learning/learner/commands.ts';
-import { noteSpending, type Coordinator } from '../../protocols/learning/learner/coordinator.ts';
 import { roundEvaluated, roundFinished, roundOpened } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
+import { noteSpending, type SiteTable } from '../../protocols/learning/learner/site-table.ts';
 import { joinCounts } from '../../protocols/learning/private-training/spending.ts';
 import {
   countRound,
@@ -81,7 +81,7 @@ export interface Server {
   /** By worker, how many of its updates had bad values since an update of any worker last counted. */
   unfit: Readonly<Record<NodeId, number>>;
   /** These two exist only with sites, noise or consents. */
-  coordinator?: Coordinator;
+  siteTable?: SiteTable;
   polling?: sites.Polling;
   /** Whether the buffer is being applied as it is, because no site can add to it. */
   isFlushing?: boolean;
@@ -113,8 +113,8 @@ export function serverOf(input: StartInput): Server {
 }
 
 /** Whether the training has had its last round, or was stopped. */
-export const isComplete = ({ model, options, coordinator }: Server): boolean =>
-  model!.version >= options.rounds || typeof coordinator?.stopped === 'string';
+export const isComplete = ({ model, options, siteTable }: Server): boolean =>
+  model!.version >= options.rounds || typeof siteTable?.stopped === 'string';
 export const isWorker = (server: Server, node: NodeId): boolean => Object.hasOwn(server.counted, node);
 const holds = (entries: readonly Submission[], sender: NodeId): boolean =>
   entries.some(({ worker }) => worker === sender);
@@ -161,7 +161,7 @@ export function begin(step: ServerStep, { result }: EventOf<'computed'>): void {
   const { version } = model;
   step.observe('parameter-server-started', { version, buffered: state.buffer.length });
   if (!isComplete(state)) step.issue(roundOpened(version + 1));
-  if (state.coordinator !== undefined) sites.pollSites(step);
+  if (state.siteTable !== undefined) sites.pollSites(step);
 }
 
 // Assignments
@@ -288,7 +288,7 @@ export function receiveResult(step: ServerStep, { from, message }: EventOf<'Resu
   const { assignment, version } = message;
   const submission = submissionOf({ ...message, worker: from });
   const latest = state.latest[from];
-  if (state.coordinator !== undefined) noteSpending(step, message);
+  if (state.siteTable !== undefined) noteSpending(step, message);
   if (!awaits(state, from, assignment)) {
     const isRepeated = assignment === state.counted[from] || assignment === latest?.number;
     if (!isRepeated) {
@@ -365,7 +365,7 @@ export function hasDiverged(server: Server): boolean {
 
 /** Whether no site can add to the buffer: each is left out, absent, or under a robust rule in it already. */
 export function lacksSites(server: Server): boolean {
-  if (server.coordinator === undefined || sites.isIsolated(server)) return false;
+  if (server.siteTable === undefined || sites.isIsolated(server)) return false;
   return sites.listAbleWorkers(server).every((site) => hasHadItsTurn(server, site));
 }
 

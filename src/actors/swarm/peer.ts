@@ -8,10 +8,10 @@ import { stepActions } from '../../authoring/actors/step-actions.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { Step } from '../../kernel/step.ts';
 import { asItWas } from '../../kernel/storage/recovery.ts';
-import { startCoordinator } from '../../protocols/learning/learner/coordinator.ts';
 import { ownShardOf, startLearner } from '../../protocols/learning/learner/local-learner.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
+import { startSiteTable } from '../../protocols/learning/learner/site-table.ts';
 import { idleAllReduce } from '../../protocols/swarm/all-reduce/all-reduce.ts';
 import { allReduceProtocol } from '../../protocols/swarm/all-reduce/protocol.ts';
 import { allReduceTasks } from '../../protocols/swarm/all-reduce/tasks.ts';
@@ -63,7 +63,7 @@ function firstContext({ self, incarnation, config }: StartInput): Peer {
     tasksBegun: 0,
     failures: 0,
     ...(local && { local, site: { pools: [], tooFewSince: null } }),
-    ...startCoordinator({ self, config }, options, { leftOut: null }),
+    ...startSiteTable({ self, config }, options, { leftOut: null }),
     shard: ownShardOf(options),
     held: null,
     hasRecovered: false,

@@ -33,7 +33,7 @@ function serverWith(statuses, { polling = {}, reports = {}, ...changes } = {}) {
     model,
     evaluated: model,
     buffer: [],
-    coordinator: { others, reports, spending: {}, stopped: null },
+    siteTable: { others, reports, spending: {}, stopped: null },
     polling: {
       poll: 3,
       servedAfterPoll: { [sites[0]]: 3 },
@@ -86,7 +86,7 @@ it.each([
   (version, digest, poll, isTaken, resent) => {
     const step = serverWith([{}]);
     takeAnswer(step, { from: sites[0], message: { leftOut: null, poll, evaluation: { version, digest, report: {} } } });
-    expect([sites[0] in step.state.coordinator.reports, listSent(step).length]).toEqual([isTaken, resent]);
+    expect([sites[0] in step.state.siteTable.reports, listSent(step).length]).toEqual([isTaken, resent]);
   },
 );
 
@@ -106,12 +106,12 @@ it.each([
   [{ model: { version: 3 } }, false],
 ])('after a restart with %j, that the saved end and its charges hold is %s', (changes, holds) => {
   const before = serverWith([{}]);
-  before.set({ coordinator: { ...before.state.coordinator, spending: { stepsCharged: 30 } } });
+  before.set({ siteTable: { ...before.state.siteTable, spending: { stepsCharged: 30 } } });
   saveEnding(before);
   const [{ key, value }] = before.commands;
   const step = serverWith([{}], changes);
   restoreEnding(step, { [key]: value });
-  expect([step.state.polling.hasEndedBefore, step.state.coordinator.spending.stepsCharged]).toEqual([
+  expect([step.state.polling.hasEndedBefore, step.state.siteTable.spending.stepsCharged]).toEqual([
     holds,
     holds ? 30 : undefined,
   ]);

@@ -110,8 +110,8 @@ test('a trainer that reads its own data is held to a policy by its counts, and w
   project.write('sites/site-3/policy.yaml', 'person: id');
   const { stderr } = await project.run();
   expect(project.lastWeight()).toBeCloseTo((2 * 1 + 20 * 3) / 22, 5);
-  expect(stderr).toContain('worker-00 is refused: it has fewer samples than its policy requires');
-  expect(stderr).toContain('worker-02 is refused: its policy does not allow the trainer');
+  expect(stderr).toContain('worker-00 is left out, because it has fewer samples than its policy requires');
+  expect(stderr).toContain('worker-02 is left out, because its policy does not allow the trainer');
   expect(stderr).toContain('these keys of its policy have no effect: person');
   expect((await project.events('site-too-small')).join()).toMatch(/worker-01 counts 2 samples.*a deployed site would/u);
   // The trainer evaluates on one sample.

@@ -30,7 +30,7 @@ test.each(withAndWithoutMasks)('a site with other columns is named, and the othe
   const run = await project.run();
   expect(run).toMatchObject({ verdict: 'pass', rounds: 2 });
   expect(run.stderr).toMatch(/site-1, the site of worker-01, is refused: its table lacks the column "age".*"years"/u);
-  expect((await project.events('site-refused'))[0]).toContain('worker-01 is refused: its table lacks');
+  expect((await project.events('site-refused'))[0]).toContain('worker-01 is left out, because its table lacks');
   expect(await project.events('years')).toEqual([]);
 });
 
@@ -58,7 +58,7 @@ test.each(withAndWithoutMasks)('counts of millions weigh exactly, and an absurd 
   const run = await project.run();
   expect(run).toMatchObject({ verdict: 'pass', rounds: 2 });
   expect(project.lastWeight()).toBeCloseTo(mean, 6);
-  expect(run.stderr).toContain('worker-03 is refused: its count of samples is above');
+  expect(run.stderr).toContain('worker-03 is left out, because its count of samples is above');
 });
 
 test('counts that are negative, fractions or no numbers are refused', async () => {

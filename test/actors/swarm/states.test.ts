@@ -33,7 +33,7 @@ it.each([
   const reports = Object.fromEntries(reporters.map((node) => [node, [{ round: 4, report: {} }]]));
   const step = peerWith({
     site: { pools: [{ ...held, members: [self, other] }] },
-    coordinator: { reports },
+    siteTable: { reports },
     ...changes,
   });
   closePools(step);
@@ -45,7 +45,7 @@ it.each([
   [5, null, 0],
   [5, 'too few', 1],
 ])('of %i rounds with the stop %s, the state of round 4 is saved %i times', (rounds, stopped, count) => {
-  const step = peerWith({ options: { rounds }, coordinator: { stopped } });
+  const step = peerWith({ options: { rounds }, siteTable: { stopped } });
   saveIfLast(step);
   expect(issued(step, 'save').map(({ value }) => value)).toEqual(
     count === 0 ? [] : [{ ...held, ...(stopped && { stopped }) }],

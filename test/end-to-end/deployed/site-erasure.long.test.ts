@@ -187,7 +187,7 @@ test('a trainer that reads the files itself is not called while they hold the pa
 
   project.write('site/ward.csv', without('p7', 'P07'));
   expect(await project.output(`privacy delete p7 ${data}`)).toContain('no longer hold the rows');
-  expect(JSON.stringify((await project.startSite()).lines)).not.toContain('is refused');
+  expect(JSON.stringify((await project.startSite()).lines)).not.toMatch(/is refused|is left out/u);
 });
 
 // A second asynchronous worker could fill every buffer before the first has sent anything.

@@ -8,8 +8,8 @@
 import { assert } from '../../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
-import { printable } from '../../../kernel/text/plain-words.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import { siteRefused } from '../../../protocols/learning/learner/coordinator.ts';
 import { recordHeartbeat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
 import { enrolledWeightOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { admissionOf, countTakingPart, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
@@ -311,8 +311,7 @@ function answerUnservedWorker(step: AggregatorStep, from: NodeId, round: number)
 /** Removes a site whose data or sample count does not fit the training. It may join again once that is corrected. */
 export function refuseSite(step: AggregatorStep, worker: NodeId, reason: string): void {
   if (findWorker(step.state.workers, worker)?.leaving !== null) return;
-  const warning = `${worker} is refused: ${printable(reason)}`;
-  step.observe('site-refused', { worker, reason, warning });
+  step.issue(siteRefused(worker, reason));
   askForRemoval(step, worker, 'left');
 }
 

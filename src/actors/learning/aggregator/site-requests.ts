@@ -7,17 +7,11 @@
  * that returns or joins later also gets that model.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { faultOfReport } from '../../../protocols/learning/learner/pooling.ts';
-import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
+import { checkReport, finishModel, poolSites } from '../../../protocols/learning/learner/coordinator.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { figuresRefused } from '../../../protocols/learning/training/site-delivery.ts';
-import {
-  joinPools,
-  poolOfSite,
-  shownEvaluation,
-  type SiteReport,
-} from '../../../protocols/learning/training/site-figures.ts';
+import { shownEvaluation } from '../../../protocols/learning/training/site-figures.ts';
 import type { SiteRequest, FinishedModel } from '../../../protocols/learning/training/site-messages.ts';
 import { isAwaitedInRound } from '../../../protocols/learning/work-sharing/rules.ts';
 import { listRosterRows } from '../roster-tree.ts';
@@ -41,14 +35,10 @@ export const isSameSiteRequest = (a: SiteRequest, b: SiteRequest | undefined): b
 
 /** The final model with its evaluation and its privacy spending; undefined until a training at sites is over. */
 export function finishedModelOf(context: AggregatorContext): FinishedModel | undefined {
-  const { round, model, bestModel = context.options.resumed?.best, evaluation, lineage, stopReason } = context.ledger;
-  if (siteRequestOf(context)?.purpose !== 'keep' || model === null) return undefined;
-  return {
-    round,
-    weights: model,
-    ...defined({ best: bestModel, evaluation, lineage, stopped: stopReason ?? undefined }),
-    ...spendingOf(context.ledger),
-  };
+  const { ledger, options } = context;
+  const { round, model: weights, bestModel: best = options.resumed?.best, evaluation, lineage, stopReason } = ledger;
+  if (siteRequestOf(context)?.purpose !== 'keep' || weights === null) return undefined;
+  return finishModel({ round, weights, best, evaluation, lineage, spending: ledger, stopped: stopReason });
 }
 
 /** The sites that seem alive and have yet to answer the request. */
@@ -61,9 +51,9 @@ export const awaitedSites = ({ workers }: AggregatorContext, { reports }: SiteSu
 function offerPool(step: AggregatorStep, survey: SiteSurvey): void {
   const context = step.state;
   const { self, leader } = context.agreement;
-  const pools = listRosterRows(context.workers).map(({ node }) => poolOfSite(node, survey.reports[node] ?? {}));
+  const pool = poolSites(listRosterRows(context.workers).map(({ node }) => [node, survey.reports[node] ?? {}]));
   const complete = awaitedSites(context, survey).length === 0;
-  const offer = { ...survey.errand, ...context.assignedUnder, complete, pool: joinPools(pools) };
+  const offer = { ...survey.errand, ...context.assignedUnder, complete, pool };
   if (leads(context)) step.set({ pools: { ...context.pools, [self]: offer } });
   else if (leader !== null) step.send(leader, { kind: 'PoolOffered', ...offer });
 }
@@ -117,19 +107,13 @@ function sendModelToSite(step: AggregatorStep, { from, message }: EventOf<'Model
   else step.send(from, { kind: 'EvaluationRequested', round: ledger.round, weights: ledger.model! });
 }
 
-/** Returns a site's report if its metrics are valid. Otherwise it warns, and returns a report of failure. */
-function checkSiteReport(step: AggregatorStep, site: NodeId, report: SiteReport): SiteReport {
-  const reason = faultOfReport(report, step.state.options.sites!);
-  if (reason === undefined) return report;
-  step.issue(figuresRefused(step.state.ledger.round, site, reason));
-  return { hasFailed: true };
-}
-
 function receiveSiteReport(step: AggregatorStep, { from, message }: EventOf<'SiteReported'>): void {
   const { survey: known, workers } = step.state;
   if (known === undefined || !isSameSiteRequest(message, known.errand)) return;
   if (findWorker(workers, from) === undefined || from in known.reports) return;
-  const survey = { ...known, reports: { ...known.reports, [from]: checkSiteReport(step, from, message.report) } };
+  const { report, fault } = checkReport(message.report, step.state.options.sites!);
+  if (fault !== undefined) step.issue(figuresRefused(step.state.ledger.round, from, fault));
+  const survey = { ...known, reports: { ...known.reports, [from]: report } };
   step.set({ survey });
   if (awaitedSites(step.state, survey).length === 0) offerPool(step, survey);
 }

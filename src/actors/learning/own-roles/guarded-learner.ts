@@ -12,7 +12,7 @@ import type { StartInput } from '../../../kernel/contract.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import type { StepCommand } from '../../../kernel/step.ts';
 import type { VaultEvent } from '../../../kernel/vault.ts';
-import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
+import { siteRefused } from '../../../protocols/learning/learner/coordinator.ts';
 import {
   handleLearnerEvent,
   logRefusalRelease,

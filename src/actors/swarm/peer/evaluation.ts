@@ -3,9 +3,9 @@
  * their policies let them send, and each peer pools those metrics.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { closePool, noteReport } from '../../../protocols/learning/learner/coordinator.ts';
 import * as learner from '../../../protocols/learning/learner/local-learner.ts';
 import { hasReported, poolReports, reportsKept } from '../../../protocols/learning/learner/pooling.ts';
+import { closePool, noteReport } from '../../../protocols/learning/learner/site-table.ts';
 import type { PooledEvaluation, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import { poolsMetrics, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { sendStatus, othersOf } from './presence.ts';
@@ -62,7 +62,7 @@ export function closePools(step: PeerStep): void {
 
   for (const pool of peer.site?.pools ?? []) {
     const { pools } = peer.site!;
-    const { reports } = peer.coordinator!;
+    const { reports } = peer.siteTable!;
     const isAwaited = pool.members.some((node) => isAlive(node) && !hasReported(reports, node, pool.round));
     if (isAwaited && pools.length < reportsKept && peer.phase !== 'closing') return;
 
@@ -73,5 +73,5 @@ export function closePools(step: PeerStep): void {
 }
 
 /** What the sites have reported of a model so far. */
-export const pooledFiguresOf = ({ coordinator }: Peer, { round, weights }: Evaluation): PooledEvaluation | undefined =>
-  poolReports(coordinator!.reports, { round, weights: weights.blob });
+export const pooledFiguresOf = ({ siteTable }: Peer, { round, weights }: Evaluation): PooledEvaluation | undefined =>
+  poolReports(siteTable!.reports, { round, weights: weights.blob });

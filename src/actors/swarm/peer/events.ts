@@ -5,11 +5,11 @@
 import type { MessageDefinition } from '../../../authoring/protocols/message-definitions.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
-import { completeFinalModel, stoppedField } from '../../../protocols/learning/learner/coordinator.ts';
 import { observeFinalModel } from '../../../protocols/learning/learner/delivery.ts';
 import { handleLearnerEvent, type LearnerEvent } from '../../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
 import { roundPooled } from '../../../protocols/learning/learner/pooling.ts';
+import { completeFinalModel, stoppedField } from '../../../protocols/learning/learner/site-table.ts';
 import { isAllReduceKey } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import { allReduceMessages, type AllReduceMessage } from '../../../protocols/swarm/all-reduce/messages.ts';
 import { wakeAt } from '../../../protocols/swarm/matchmaking/matchmaking.ts';

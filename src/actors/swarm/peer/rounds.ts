@@ -5,13 +5,13 @@
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
-import { knownSpending } from '../../../protocols/learning/learner/coordinator.ts';
 import {
   observeSiteLeft,
   observeUpdateRelease,
   requestTraining,
 } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundOpened } from '../../../protocols/learning/learner/observations.ts';
+import { knownSpending } from '../../../protocols/learning/learner/site-table.ts';
 import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import type { WeighedSite } from '../../../protocols/learning/training/contributions.ts';
 import { stepAllReduce, type AllReduceInput } from '../../../protocols/swarm/all-reduce/all-reduce.ts';

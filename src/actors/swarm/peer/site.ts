@@ -2,7 +2,8 @@
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isFailing } from '../../../protocols/learning/learner/attendance.ts';
-import * as coordination from '../../../protocols/learning/learner/coordinator.ts';
+import { namesOf } from '../../../protocols/learning/learner/coordinator.ts';
+import * as table from '../../../protocols/learning/learner/site-table.ts';
 import { poolsMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import type { PeerSiteStatus } from '../../../protocols/swarm/messages.ts';
@@ -18,7 +19,7 @@ export const isLeftOut = ({ local }: Peer): boolean => local?.leftOut !== undefi
 
 /** The peers, present or not, that are not left out. */
 export const ablePeersOf = (peer: Peer): NodeId[] =>
-  coordination.namesOf(coordination.listSites(peer).filter(({ leftOut }) => leftOut === null));
+  namesOf(table.listSites(peer).filter(({ leftOut }) => leftOut === null));
 
 /** Whether so many are left out that no group can form, even if all others come. */
 export const areTooFewAble = (peer: Peer): boolean =>
@@ -31,9 +32,9 @@ export const owesFigures = ({ options, evaluations }: Peer): boolean =>
 /** What a site adds to its heartbeats. */
 export function siteStatusOf(peer: Peer): PeerSiteStatus {
   const { leftOut } = peer.local!;
-  const evaluated = peer.coordinator!.reports[peer.self]?.at(-1);
+  const evaluated = peer.siteTable!.reports[peer.self]?.at(-1);
   return {
-    ...coordination.knownSpending(peer, peer.held),
+    ...table.knownSpending(peer, peer.held),
     ...(leftOut && { leftOut: leftOut.reason }),
     ...(evaluated && { evaluated }),
     ...(isFailing(peer) && { isFailing: true }),
@@ -42,9 +43,9 @@ export function siteStatusOf(peer: Peer): PeerSiteStatus {
 
 /** Notes what another site says of itself. A peer that is left out follows the others, and so gets the model. */
 export function noteSiteStatus(step: PeerStep, from: NodeId, status: PeerSiteStatus): void {
-  if (step.state.coordinator === undefined) return;
+  if (step.state.siteTable === undefined) return;
   const leftOut = status.leftOut === undefined ? null : { reason: status.leftOut, wantsModel: true };
-  coordination.noteStatus(step, from, { leftOut, isFailing: status.isFailing === true });
-  coordination.noteReport(step, from, status.evaluated);
-  coordination.noteSpending(step, status);
+  table.noteStatus(step, from, { leftOut, isFailing: status.isFailing === true });
+  table.noteReport(step, from, status.evaluated);
+  table.noteSpending(step, status);
 }

@@ -12,15 +12,15 @@ import {
   type OwnShard,
   type TrainedUpdate,
 } from '../../../protocols/learning/learner/commands.ts';
-import {
-  changeCoordinator,
-  knownSpending,
-  stoppedField,
-  type Coordinator,
-} from '../../../protocols/learning/learner/coordinator.ts';
 import { checkSiteFits } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundFinished } from '../../../protocols/learning/learner/observations.ts';
 import { isEvaluated } from '../../../protocols/learning/learner/options.ts';
+import {
+  changeSiteTable,
+  knownSpending,
+  stoppedField,
+  type SiteTable,
+} from '../../../protocols/learning/learner/site-table.ts';
 import { trainsAtSites } from '../../../protocols/learning/training/site-metrics.ts';
 import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
 import { stepCheckpoints, type CheckpointInput } from '../../../protocols/swarm/shared-checkpoints/checkpoints.ts';
@@ -45,13 +45,13 @@ type LastState = Held & { readonly stopped?: string };
  * model.
  */
 const lastReportsKey = 'swarm/last-reports/1';
-type LastReports = PrivacySpending & Pick<Coordinator, 'reports' | 'earlier'>;
+type LastReports = PrivacySpending & Pick<SiteTable, 'reports' | 'earlier'>;
 
 export function restorePeer(step: PeerStep, records: ValueMap): void {
   const record = records[lastStateKey] as LastState | undefined;
   if (record !== undefined && step.state.site !== undefined) {
     const { reports, earlier, ...spending } = (records[lastReportsKey] ?? { reports: {} }) as LastReports;
-    changeCoordinator(step, { reports, ...(earlier && { earlier }), spending, stopped: record.stopped ?? null });
+    changeSiteTable(step, { reports, ...(earlier && { earlier }), spending, stopped: record.stopped ?? null });
   }
   if (record !== undefined && holdsLastState({ ...step.state, held: record })) step.set({ saved: record.state });
 
@@ -114,9 +114,9 @@ export function saveIfLast(step: PeerStep): void {
 
 /** Saves the other sites' last metrics and charges, which this site could not get again after a restart. */
 export function saveLastReports(step: PeerStep): void {
-  const { coordinator, held } = step.state;
-  if (coordinator === undefined) return;
-  const { reports, earlier } = coordinator;
+  const { siteTable, held } = step.state;
+  if (siteTable === undefined) return;
+  const { reports, earlier } = siteTable;
   const record: LastReports = { ...knownSpending(step.state, held), reports, ...(earlier && { earlier }) };
   step.save(lastReportsKey, record, 'reports');
 }

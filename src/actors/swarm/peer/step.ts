@@ -15,8 +15,8 @@ import type { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { StoredOptimizerState, OwnShard } from '../../../protocols/learning/learner/commands.ts';
-import type { Coordinator } from '../../../protocols/learning/learner/coordinator.ts';
 import type { LocalState } from '../../../protocols/learning/learner/local-learner.ts';
+import type { SiteTable } from '../../../protocols/learning/learner/site-table.ts';
 import type { AllReduceState } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import type { AllReduceMessage } from '../../../protocols/swarm/all-reduce/messages.ts';
 import type { Group, MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
@@ -57,7 +57,7 @@ export type Awaited = { readonly key: string; readonly since: Micros } & (
 
 export type Evaluation = { readonly round: number; readonly weights: BlobRef };
 
-/** What a peer keeps beside its coordinator of sites. */
+/** What a peer keeps beside its table of sites. */
 export type SiteState = {
   /** The models whose metrics are awaited from `members`, the oldest first. */
   readonly pools: readonly (Evaluation & { readonly members: readonly NodeId[] })[];
@@ -81,9 +81,9 @@ export interface Peer {
   /** The number of tasks that have failed since the peer's last round. */
   readonly failures: number;
 
-  /** These three exist only with sites, noise or consents. A peer judges silence by `heard`, not by the coordinator. */
+  /** These three exist only with sites, noise or consents. A peer judges silence by `heard`, not by the table. */
   readonly local?: LocalState;
-  readonly coordinator?: Coordinator;
+  readonly siteTable?: SiteTable;
   readonly site?: SiteState;
 
   /** `shard` and `held`, the peer's present state, are null while the peer prepares. */
@@ -164,8 +164,8 @@ export type PeerStep = Step<Peer, PeerMessage>;
 export const rankOf = ({ samples, state }: Held): Rank => ({ samples, digest: state.blob });
 
 /** Whether no round follows the state that the peer holds. */
-export const holdsLastState = ({ held, options, coordinator }: Peer): boolean =>
-  held !== null && (held.round >= options.rounds || typeof coordinator?.stopped === 'string');
+export const holdsLastState = ({ held, options, siteTable }: Peer): boolean =>
+  held !== null && (held.round >= options.rounds || typeof siteTable?.stopped === 'string');
 
 /** Whether the peer only waits for other peers, with no task, transfer or all-reduce under way. */
 export const isIdle = ({ phase }: Peer): boolean =>

@@ -3,13 +3,9 @@
  * after the last round. Until it closes, it goes on if enough sites return.
  */
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
-import {
-  changeCoordinator,
-  describeMissingSites,
-  listSites,
-  stopTraining,
-} from '../../../protocols/learning/learner/coordinator.ts';
+import { describeMissingSites } from '../../../protocols/learning/learner/coordinator.ts';
 import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
+import { changeSiteTable, listSites, stopTraining } from '../../../protocols/learning/learner/site-table.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { sendStatus } from './presence.ts';
 import { proceed } from './rounds.ts';
@@ -29,7 +25,7 @@ export function reviseStop(step: PeerStep): void {
   const able = ablePeersOf(peer);
   const present = able.filter((node) => node === peer.self || peer.heard.some((one) => one.peer === node));
   if (present.length >= leastMembers(setup)) return resumeIfStopped(step);
-  if (peer.coordinator!.stopped !== null) return;
+  if (peer.siteTable!.stopped !== null) return;
 
   // While no site has ended its training, the absent ones are awaited without a limit, as in any swarm.
   const hasAnyEnded = able.length < setup.peers.length || Object.keys(peer.finishers).length > 0;
@@ -45,7 +41,7 @@ export function reviseStop(step: PeerStep): void {
 function stop(step: PeerStep, remaining: readonly NodeId[]): void {
   const { round } = step.state.held!;
   stopTraining(step, describeShortage(step.state, remaining));
-  const reason = step.state.coordinator!.stopped!;
+  const reason = step.state.siteTable!.stopped!;
   step.observe('swarm-stopped', { round, reason, warning: `the swarm stops after round ${round}: ${reason}` });
 
   saveAndEvaluateIfLast(step);
@@ -54,9 +50,9 @@ function stop(step: PeerStep, remaining: readonly NodeId[]): void {
 
 function resumeIfStopped(step: PeerStep): void {
   changeSite(step, { tooFewSince: null });
-  if (step.state.coordinator!.stopped === null) return;
+  if (step.state.siteTable!.stopped === null) return;
 
-  changeCoordinator(step, { stopped: null });
+  changeSiteTable(step, { stopped: null });
   step.set({ saved: null, lingers: 0 });
   // A later start must take the newest checkpoint, and not the state at which the peer had stopped.
   step.save(lastStateKey, null, 'resumed');

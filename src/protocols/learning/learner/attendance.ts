@@ -1,6 +1,6 @@
 /**
  * How long a training waits for sites (`awaitSites`), and how a learner stops training while the others go on. Such a
- * learner is *left out*. coordinator.ts keeps track of the other sites.
+ * learner is *left out*. site-table.ts keeps track of the other sites.
  */
 import * as Schema from 'effect/Schema';
 import { described, DurationUs } from '../../../authoring/protocols/schemas/quantities.ts';

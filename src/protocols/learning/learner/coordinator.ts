@@ -1,238 +1,94 @@
 /**
- * What a node knows of the other sites of a training, and what follows from that: which sites it waits for, their
- * pooled metrics, why the training stops, and what is delivered with the last model.
+ * How the sites of a training are coordinated, in federated rounds, FedBuff, swarms and gossip alike: what is said of
+ * sites that do not train, which of their reports count, why a training stops, and what comes with its last model.
  *
- * FedBuff's server has such a coordinator, and so has each node of a swarm or of gossip. Each of these ways of training
- * carries the sites' statuses in its own messages, and decides by its own rule whether enough sites remain. Federated
- * rounds agree on their sites through Raft, and so share only pooling.ts.
- *
- * A site reports only on itself, so no site can have another one left out.
+ * These functions keep no state. A committee of aggregators agrees on its sites through Raft
+ * (../round-commit/ledger.ts), and the nodes of the other three ways each keep a table (site-table.ts). All four judge
+ * a site's silence by silence.ts. Each way has its own messages, and its own rule for how many sites it needs.
  */
 import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
-import { present } from '../../../kernel/assert.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
-import { joinCounts } from '../private-training/spending.ts';
+import { spendingOf } from '../private-training/spending.ts';
 import { defined } from '../round-commit/carried.ts';
-import { addReasons, failingReason } from '../training/contributions.ts';
-import { keepEarlier } from '../training/earlier-figures.ts';
+import { addReasons, failingReason, type ModelLineage } from '../training/contributions.ts';
 import { toShortText } from '../training/messages.ts';
-import { declinersOf } from '../training/options.ts';
-import type { EarlierFigures, PooledEvaluation } from '../training/site-figures.ts';
-import { isFailing, type LeftOutReason } from './attendance.ts';
-import { siteRefused, type FinalModel } from './delivery.ts';
-import type { LocalState } from './local-learner.ts';
-import { observation } from './observations.ts';
-import { learnersOf, type LearnerOptions } from './options.ts';
-import { addSiteReport, roundPooled, type ModelReport, type ReportsBySite } from './pooling.ts';
-import { judgeSilence, type Presence, type SilenceRule } from './silence.ts';
-import { guardsRows } from './site.ts';
-
-/** What a site says of itself: why it trains no more, and whether its latest training has failed. */
-export type SiteStatus = { readonly leftOut: LeftOutReason | null; readonly isFailing?: boolean };
-
-type NamedStatus = SiteStatus & { readonly site: NodeId };
-
-/** A site with its latest status, to which a way of training may add fields. */
-export type KnownSite<Status extends SiteStatus = SiteStatus> = Status & {
-  readonly site: NodeId;
-  readonly hasSpoken: boolean;
-  /** The periods that `countPeriod` has counted since the site's latest message, and the judgement of that silence. */
-  readonly silentPeriods: number;
-  readonly presence: Presence;
-};
-
-export type Coordinator<Status extends SiteStatus = SiteStatus> = {
-  /** All sites but the node's own, in the order of `learnersOf`. */
-  readonly others: readonly KnownSite<Status>[];
-  /** The latest metrics of each site, including the node's own. */
-  readonly reports: ReportsBySite;
-  /** Under `figures: all`: the pooled metrics of earlier rounds, with which those of the last model are compared. */
-  readonly earlier?: EarlierFigures;
-  /** The highest privacy spending that the node has heard of. */
-  readonly spending: PrivacySpending;
-  /** Why the training ends before its last round. */
-  readonly stopped: string | null;
-};
-
-/** The part of a role's state that these functions read. Only a node that is a site itself has `local`. */
-interface CoordinatingNode<Status extends SiteStatus = SiteStatus> {
-  readonly self: NodeId;
-  readonly options: LearnerOptions;
-  readonly local?: LocalState;
-  coordinator?: Coordinator<Status>;
-}
-
-/** The part of a role's step that these functions use. They replace `state.coordinator`, and issue observations. */
-interface CoordinatorStep<Status extends SiteStatus = SiteStatus> {
-  readonly state: CoordinatingNode<Status>;
-  issue(command: RecordCommand): void;
-}
-
-/**
- * The coordinator in a role's first state, if the training has sites, noise or consents. A site that is not in the
- * network, or has declined the training, is absent until it speaks.
- */
-export function startCoordinator<Status extends SiteStatus>(
-  { self, config }: { readonly self: NodeId; readonly config: ValueMap },
-  options: LearnerOptions,
-  firstStatus: Status,
-): { coordinator?: Coordinator<Status> } {
-  if (!guardsRows(options)) return {};
-  const inNetwork = (config['known'] as Readonly<Record<string, readonly NodeId[]>>)[options.learners.role] ?? [];
-  const expected = new Set(inNetwork).difference(new Set(declinersOf(config).decliners));
-  const others = learnersOf(options)
-    .filter((site) => site !== self)
-    .map((site): KnownSite<Status> => {
-      const presence = expected.has(site) ? 'heard' : 'absent';
-      return { ...firstStatus, site, hasSpoken: false, silentPeriods: 0, presence };
-    });
-  return { coordinator: { others, reports: {}, spending: {}, stopped: null } };
-}
-
-export const coordinatorOf = <Status extends SiteStatus>(node: CoordinatingNode<Status>): Coordinator<Status> =>
-  present(node.coordinator, 'the coordinator of sites');
-
-export function changeCoordinator<Status extends SiteStatus>(
-  { state }: CoordinatorStep<Status>,
-  changes: Partial<Coordinator<Status>>,
-): void {
-  state.coordinator = { ...coordinatorOf(state), ...changes };
-}
+import { faultOfFigures, joinPools, poolOfSite, type Pool, type SiteReport } from '../training/site-figures.ts';
+import type { FinishedModel } from '../training/site-messages.ts';
+import type { Sites } from '../training/site-options.ts';
 
 // Attendance
 
-/** The statuses of all sites. That of the node's own site comes first. */
-export function listSites(node: CoordinatingNode): NamedStatus[] {
-  const own = node.local && { site: node.self, leftOut: node.local.leftOut ?? null, isFailing: isFailing(node) };
-  return [...(own ? [own] : []), ...coordinatorOf(node).others];
+/** Why a site trains no more, and whether its latest training has failed. */
+export type SiteAttendance = {
+  readonly site: NodeId;
+  readonly leftOut: { readonly reason: string } | null;
+  readonly isFailing?: boolean;
+};
+
+export const namesOf = (sites: readonly SiteAttendance[]): NodeId[] => sites.map(({ site }) => site);
+
+/** The observation that a site no longer trains. The node's log and the summary of a run then name the site. */
+export function siteRefused(worker: NodeId, reason: string): RecordCommand {
+  const warning = `${worker} is left out, because ${printable(reason)}`;
+  return { type: 'record', kind: 'site-refused', data: { worker, reason, warning } };
 }
 
-export const findOther = <Status extends SiteStatus>(node: CoordinatingNode<Status>, site: NodeId) =>
-  coordinatorOf(node).others.find((other) => other.site === site);
-
-/** Replaces the entry of a site from which a message has come. */
-export function noteAlive<Status extends SiteStatus>(step: CoordinatorStep<Status>, entry: KnownSite<Status>): void {
-  const heard: KnownSite<Status> = { ...entry, silentPeriods: 0, presence: 'heard' };
-  const others = coordinatorOf(step.state).others.map((other) => (other.site === entry.site ? heard : other));
-  changeCoordinator(step, { others });
+/** Notes in a model's lineage why these sites have missed rounds. */
+export function noteAttendance(lineage: ModelLineage, sites: readonly SiteAttendance[]): ModelLineage {
+  const reasons = sites.map(
+    ({ site, leftOut, isFailing }) => [site, leftOut?.reason ?? (isFailing ? failingReason : undefined)] as const,
+  );
+  return addReasons(lineage, reasons);
 }
-
-/** Takes a site's status, and warns if the site has just been left out. Its reason is untrusted text. */
-export function noteStatus<Status extends SiteStatus>(
-  step: CoordinatorStep<Status>,
-  site: NodeId,
-  status: Status,
-): void {
-  const before = present(findOther(step.state, site), 'a known site');
-  const leftOut = status.leftOut && { ...status.leftOut, reason: printable(status.leftOut.reason) };
-  if (leftOut !== null && before.leftOut === null) step.issue(siteRefused(site, leftOut.reason));
-  noteAlive(step, { ...before, ...status, leftOut, hasSpoken: true });
-}
-
-/** Counts one period of the node's timer as silence of every site. */
-export function countPeriod(step: CoordinatorStep, rule: SilenceRule): void {
-  const others = coordinatorOf(step.state).others.map((other): KnownSite => {
-    const silentPeriods = other.silentPeriods + 1;
-    return other.presence === 'absent'
-      ? other
-      : { ...other, silentPeriods, presence: judgeSilence(rule, silentPeriods) };
-  });
-  changeCoordinator(step, { others });
-}
-
-/** The sites that have yet to speak, and are still awaited. */
-export const listUnheard = <Status extends SiteStatus>(node: CoordinatingNode<Status>): KnownSite<Status>[] =>
-  coordinatorOf(node).others.filter(({ hasSpoken, presence }) => !hasSpoken && presence !== 'absent');
-
-/** Warns that the first round waits, in the period in which an unheard site has missed `periods` of them. */
-export function warnOfUnheard(step: CoordinatorStep, periods: number): void {
-  const unheard = listUnheard(step.state);
-  if (!unheard.some(({ silentPeriods }) => silentPeriods === periods)) return;
-  const named = `${unheard.length} of ${step.state.options.learners.count} sites (${fewOf(namesOf(unheard))})`;
-  const warning = `the training waits for ${named}, at most for the time of awaitSites`;
-  step.issue(observation('sites-absent', { warning }));
-}
-
-export const namesOf = (sites: readonly NamedStatus[]): NodeId[] => sites.map(({ site }) => site);
 
 // Pooling
 
-/** Keeps a site's metrics of a model. Only a training at sites has any. */
-export function noteReport(step: CoordinatorStep, site: NodeId, report: ModelReport | undefined): void {
-  const { sites } = step.state.options;
-  if (sites === undefined || report === undefined) return;
-  changeCoordinator(step, { reports: addSiteReport(coordinatorOf(step.state).reports, site, report, sites) });
+/** A site's report as it counts. One with a `fault` counts as a failed evaluation, and so changes no metric. */
+export function checkReport(
+  report: SiteReport,
+  sites: Sites,
+): { readonly report: SiteReport; readonly fault?: string } {
+  const fault = report.hasFailed
+    ? 'its evaluation failed, and its own log says why'
+    : [report.test, report.training].map((figures) => figures && faultOfFigures(figures, sites)).find(Boolean);
+  return fault === undefined ? { report } : { report: { hasFailed: true }, fault };
 }
 
-/** Observes the pooled metrics of a round's model, and keeps what later models are compared with. */
-export function closePool(
-  step: CoordinatorStep,
-  { round, weights }: { readonly round: number; readonly weights: BlobRef },
-  evaluation: PooledEvaluation | undefined,
-): void {
-  changeCoordinator(step, keepEarlier(step.state.options, coordinatorOf(step.state).earlier, evaluation));
-  step.issue(roundPooled(round, weights, evaluation));
-}
+/** Pools the checked reports of one model. Their order decides the last bits of the sums, so callers must fix it. */
+export const poolSites = (reports: readonly (readonly [NodeId, SiteReport])[]): Pool =>
+  joinPools(reports.map(([site, report]) => poolOfSite(site, report)));
 
 // Stopping
 
-/** Names sites that do not train, grouped by their reasons. Those that are not left out are silent. */
-export function describeMissingSites(missing: readonly NamedStatus[]): string {
+/**
+ * Names sites that do not train, grouped by their reasons. Those that are not left out are silent. A committee's leader
+ * hears only how many workers have failed, and so gives their number instead (../work-sharing/rules.ts).
+ */
+export function describeMissingSites(missing: readonly SiteAttendance[]): string {
   const byReason = Map.groupBy(missing, ({ leftOut }) => leftOut?.reason ?? 'no answer');
   return Array.from(byReason, ([reason, sites]) => `${fewOf(namesOf(sites))}: ${reason}`).join('; ');
 }
 
-export const describeLackOfSites = (missing: readonly NamedStatus[]): string =>
+export const describeLackOfSites = (missing: readonly SiteAttendance[]): string =>
   toShortText(`too few sites can train (${describeMissingSites(missing)})`);
-
-/** Ends the training before its last round. The reason is delivered with the model. */
-export function stopTraining(step: CoordinatorStep, reason: string): void {
-  changeCoordinator(step, { stopped: toShortText(reason) });
-}
-
-/** The reason of the stop, unless the node has since taken the model of the planned last round from another node. */
-export function stoppedField({ coordinator, options }: CoordinatingNode, round: number): { readonly stopped?: string } {
-  return typeof coordinator?.stopped === 'string' && round < options.rounds ? { stopped: coordinator.stopped } : {};
-}
 
 // Delivery
 
-/** Notes the spending that comes with a message. It counts even if the update that it paid for is never applied. */
-export function noteSpending(step: CoordinatorStep, stated: PrivacySpending): void {
-  if (!stated.stepsCharged) return;
-  changeCoordinator(step, { spending: joinCounts([coordinatorOf(step.state).spending, stated]) });
+/** What a node knows when its training is over. */
+export interface TrainingEnd extends Pick<FinishedModel, 'round' | 'weights'> {
+  readonly best?: FinishedModel['best'] | undefined;
+  readonly evaluation?: FinishedModel['evaluation'] | undefined;
+  readonly lineage?: ModelLineage | undefined;
+  readonly spending: PrivacySpending;
+  /** Why the training has ended before its last round. */
+  readonly stopped: string | null;
 }
 
-/** The highest spending of the other sites, of the node's own site and of a model. */
-export const knownSpending = (node: CoordinatingNode, model?: PrivacySpending | null) =>
-  joinCounts([node.coordinator?.spending, node.local, model]);
-
-type LastModel = Pick<FinalModel, 'round' | 'weights' | keyof PrivacySpending> & {
-  readonly evaluation?: FinalModel['evaluation'] | undefined;
-  readonly lineage?: FinalModel['lineage'] | undefined;
-};
-
-/**
- * Adds to the last model all that is delivered with it: the spending, the metrics of earlier rounds, why sites have
- * missed rounds, and why the training has stopped.
- */
-export function completeFinalModel(node: CoordinatingNode, model: LastModel): FinalModel & { stepsCharged: number } {
-  const { earlier } = coordinatorOf(node);
-  const { round, weights, evaluation, lineage } = model;
-  const reasons = listSites(node).map(
-    (status) => [status.site, status.leftOut?.reason ?? (status.isFailing ? failingReason : undefined)] as const,
-  );
-  return {
-    round,
-    weights,
-    ...knownSpending(node, model),
-    ...(evaluation && { evaluation: { ...defined({ earlier }), ...evaluation } }),
-    ...(lineage && { lineage: addReasons(lineage, reasons) }),
-    ...stoppedField(node, round),
-  };
+/** The last model as every site gets it. What the training does not have is left out, since messages are exact. */
+export function finishModel({ round, weights, best, evaluation, lineage, ...end }: TrainingEnd): FinishedModel {
+  const details = defined({ best, evaluation, lineage, stopped: end.stopped ?? undefined });
+  return { round, weights, ...details, ...spendingOf(end.spending) };
 }

@@ -7,8 +7,6 @@ import type { RunOutcome } from '../../../authoring/protocols/define.ts';
 import type { DeliveryDefinition } from '../../../authoring/protocols/results/delivery.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { printable } from '../../../kernel/text/plain-words.ts';
 import { hasPrivacy, trainingArtifact } from '../private-training/artifact.ts';
 import { joinCounts, replaceSpending } from '../private-training/spending.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
@@ -18,7 +16,7 @@ import { modelReceived, siteRecords } from '../training/site-delivery.ts';
 import type { FinishedModel } from '../training/site-messages.ts';
 import { explainNoComparison, wantsComparison, whyNoComparison } from './comparison.ts';
 import type { LocalStep } from './local-learner.ts';
-import { learnerOutcome, observation } from './observations.ts';
+import { learnerOutcome } from './observations.ts';
 import { learnersOf, type LearnerOptions } from './options.ts';
 import { requestSpending } from './site-limit.ts';
 import { guardsRows } from './site.ts';
@@ -53,10 +51,6 @@ export function observeFinalModel({ options, local }: Receiver, model: FinalMode
   const spending = isFinished ? requestSpending({ options, host: local.host }, true) : [];
   return [...spending, ...explainIfUncompared({ options, ...(local && { local }) }, model), received];
 }
-
-/** The observation that a site no longer trains. The node's log and the summary of a run then name the site. */
-export const siteRefused = (worker: NodeId, reason: string): RecordCommand =>
-  observation('site-refused', { worker, reason, warning: `${worker} is left out, because ${printable(reason)}` });
 
 const optionsOf = (section: ValueMap): LearnerOptions => section as ValueMap & LearnerOptions;
 

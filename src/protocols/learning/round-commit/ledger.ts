@@ -9,8 +9,9 @@ import type { PrivacySpending } from '../../../authoring/protocols/results/artif
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { noteAttendance } from '../learner/coordinator.ts';
 import { joinSpending, replaceSpending } from '../private-training/spending.ts';
-import { addReasons, countRound, failingReason, firstLineage, type ModelLineage } from '../training/contributions.ts';
+import { countRound, firstLineage, type ModelLineage } from '../training/contributions.ts';
 import { defined, type CarriedState, type RoundSelection } from './carried.ts';
 import type { CommitteeEntry } from './committee.ts';
 import type { AdmittedWorker, CheckpointState, RoundSites } from './messages.ts';
@@ -81,9 +82,9 @@ function extendLineage(ledger: CheckpointState, round: RoundSites, digest: strin
   if (round === null) return { hasMoved, sites: null };
 
   const removed = workers.filter((row) => row.removed !== '');
-  return addReasons({ hasMoved, sites: countRound(lineage.sites, round.counted) }, [
-    ...removed.map(({ worker }) => [worker, 'it left the training, or was removed'] as const),
-    ...round.failed.map((site) => [site, failingReason] as const),
+  return noteAttendance({ hasMoved, sites: countRound(lineage.sites, round.counted) }, [
+    ...removed.map(({ worker }) => ({ site: worker, leftOut: { reason: 'it left the training, or was removed' } })),
+    ...round.failed.map((site) => ({ site, leftOut: null, isFailing: true })),
   ]);
 }
 

@@ -24,7 +24,6 @@ import {
   type OwnShard,
   type TrainedUpdate,
 } from '../../learning/learner/commands.ts';
-import type { Coordinator } from '../../learning/learner/coordinator.ts';
 import {
   ownShardOf,
   observeUpdateRelease,
@@ -34,6 +33,7 @@ import {
 } from '../../learning/learner/local-learner.ts';
 import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../../learning/learner/observations.ts';
 import { isEvaluated, modelLengthOf } from '../../learning/learner/options.ts';
+import type { SiteTable } from '../../learning/learner/site-table.ts';
 import { countOwnUpdate, holdCounts, mixCounts } from './contributions.ts';
 import { gossipDifferenceTask } from './differences.ts';
 import { firstLink, hearModel, heededOf, refuseModel, roundOfNeighbours, type Link } from './links.ts';
@@ -74,7 +74,7 @@ export type Learner = {
   readonly catchesUp: number | null;
   /** These three exist only with sites, noise or consents. */
   readonly local?: LocalState;
-  readonly coordinator?: Coordinator<GossipStatus>;
+  readonly siteTable?: SiteTable<GossipStatus>;
   readonly site?: SiteState;
 };
 
@@ -347,10 +347,10 @@ export function hearNeighbour(step: GossipStep, from: NodeId, message: GossipAve
 
 /** How long beyond `wait` the node waits for models that may still come. A silent site is no neighbour any more. */
 export function graceUsOf(learner: Learner): number {
-  const { options, site, coordinator, round } = learner;
+  const { options, site, siteTable, round } = learner;
   const graceUs = Math.max(0, (options.waitGraceUs ?? 0) - options.wait);
   const hasEndedEarlier = ({ node }: Link): boolean =>
-    coordinator?.others.some((other) => other.site === node && other.hasEnded && other.round < round) === true;
+    siteTable?.others.some((other) => other.site === node && other.hasEnded && other.round < round) === true;
   if (listAwaitedLinks(learner).every(hasEndedEarlier)) return 0;
   // Only sites send statuses.
   return site === undefined ? Math.min(graceUs, blindWaitUsMax) : graceUs;

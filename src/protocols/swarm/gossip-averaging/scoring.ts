@@ -10,10 +10,10 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { canEvaluate } from '../../learning/learner/attendance.ts';
-import { coordinatorOf, findOther } from '../../learning/learner/coordinator.ts';
 import { requestEvaluation, takeEvaluationOutcome, type TaskOutcome } from '../../learning/learner/local-learner.ts';
 import { addSiteReport, poolReports, type ModelReport, type ReportsBySite } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
+import { siteTableOf, findOther } from '../../learning/learner/site-table.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
 import type { Learner, GossipStep } from './learner.ts';
 import { changeSite, hasSafelyEnded, othersOf, siteOf, type OtherSite } from './site-state.ts';
@@ -96,7 +96,7 @@ export function takeScore(step: GossipStep, from: NodeId, { round, weights, repo
 export function poolScores(learner: Learner): PooledEvaluation | undefined {
   const { self, round } = learner;
   const { scoring } = siteOf(learner);
-  const { reports } = coordinatorOf(learner);
+  const { reports } = siteTableOf(learner);
   if (scoring === undefined) return poolReports(reports, { round });
 
   const scores = { ...scoring.scores, [self]: reports[self] ?? [] };

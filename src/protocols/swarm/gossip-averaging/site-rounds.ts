@@ -8,8 +8,8 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
 import { countFailedTraining, isExcluded, leaveTraining } from '../../learning/learner/attendance.ts';
 import type { TrainedUpdate } from '../../learning/learner/commands.ts';
-import * as coordination from '../../learning/learner/coordinator.ts';
-import { observeFinalModel, siteRefused } from '../../learning/learner/delivery.ts';
+import { describeLackOfSites, namesOf, siteRefused } from '../../learning/learner/coordinator.ts';
+import { observeFinalModel } from '../../learning/learner/delivery.ts';
 import {
   checkSiteFits,
   checkUpdate,
@@ -26,6 +26,7 @@ import { isEvaluated } from '../../learning/learner/options.ts';
 import { poolReports, roundPooled } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
 import { silentBeatsMax } from '../../learning/learner/silence.ts';
+import * as table from '../../learning/learner/site-table.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
 import { trainsAtSites } from '../../learning/training/site-metrics.ts';
 import {
@@ -61,7 +62,7 @@ import {
 } from './site-state.ts';
 import { announceStatus, publicRoundOf, relink, sendHeartbeats } from './site-statuses.ts';
 
-const otherSitesOf = (learner: Learner): NodeId[] => coordination.namesOf(othersOf(learner));
+const otherSitesOf = (learner: Learner): NodeId[] => namesOf(othersOf(learner));
 
 type Saved = ReturnType<typeof siteFieldsOf> & { readonly evaluation?: PooledEvaluation };
 
@@ -80,10 +81,10 @@ export function restoreSite(step: GossipStep, event: Extract<LearnerEvent, { typ
   restoreLearner(step, event.records);
   const saved: Saved = step.state.round === 0 ? {} : (event.records[recordName] as ValueMap & Saved);
   const { samples = null, figures = null, evaluation = null } = saved;
-  coordination.noteSpending(step, saved);
+  table.noteSpending(step, saved);
   changeSite(step, { samples, figures, evaluation, savedRound: step.state.round });
   if (step.state.round > 0) restoreContributions(step, saved);
-  coordination.noteReport(step, step.state.self, saved.figures);
+  table.noteReport(step, step.state.self, saved.figures);
   announceStatus(step);
   relink(step);
 }
@@ -188,8 +189,8 @@ export function takeModel(step: GossipStep, from: NodeId, message: ModelGossiped
   if (link === undefined || phase === 'ended') return;
 
   const { early } = siteOf(step.state);
-  coordination.noteSpending(step, message);
-  coordination.noteReport(step, from, message.figures);
+  table.noteSpending(step, message);
+  table.noteReport(step, from, message.figures);
   const isEarly = phase === 'wait' && link.round === round && message.round === round + 1;
   if (isEarly) changeSite(step, { early: [...early, { from, message }] });
   else hearNeighbour(step, from, message);
@@ -221,7 +222,7 @@ function endEvaluation(step: GossipStep, report: SiteReport): void {
   const unpooled = options.sites === undefined ? null : { round, weights: weights! };
   step.set({ phase: 'ready', failures: 0 });
   changeSite(step, { figures: { round, report }, unpooled });
-  coordination.noteReport(step, self, { round, report });
+  table.noteReport(step, self, { round, report });
 }
 
 /** The neighbours' figures of a round come with their next models, so they are pooled after the next mix. */
@@ -229,10 +230,10 @@ function poolWithNeighbours(step: GossipStep): void {
   const { unpooled } = siteOf(step.state);
   if (unpooled === null) return;
   changeSite(step, { unpooled: null });
-  const { options, coordinator } = step.state;
-  const pooled = poolReports(coordinator!.reports, { round: unpooled.round });
+  const { options, siteTable } = step.state;
+  const pooled = poolReports(siteTable!.reports, { round: unpooled.round });
   const isRenamed = pooled !== undefined && trainsAtSites(options) && !mixesToOneModel(options);
-  coordination.closePool(step, unpooled, isRenamed ? asOwnFigures(pooled) : pooled);
+  table.closePool(step, unpooled, isRenamed ? asOwnFigures(pooled) : pooled);
 }
 
 // Between rounds
@@ -240,7 +241,7 @@ function poolWithNeighbours(step: GossipStep): void {
 /** Whether this site has yet to hear of another. Only a training that has not begun waits for a silent site. */
 function awaitsUnheard(learner: Learner): boolean {
   const hasBegun = [learner, ...othersOf(learner)].some(({ round }) => round > 0);
-  return coordination.listUnheard(learner).some(({ presence }) => !hasBegun || presence === 'heard');
+  return table.listUnheard(learner).some(({ presence }) => !hasBegun || presence === 'heard');
 }
 
 /** Whether another round with these sites can teach this one anything. */
@@ -254,18 +255,16 @@ function canGoOnWith(learner: Learner, sites: readonly OtherSite[]): boolean {
 
 /** Names the sites that are left out, silent or have ended. */
 function describeStop(learner: Learner): string {
-  const gone = coordination.namesOf(othersOf(learner).filter((other) => other.hasEnded || other.presence !== 'heard'));
-  const missing = coordination
-    .listSites(learner)
-    .filter(({ site, leftOut }) => leftOut !== null || gone.includes(site));
-  return coordination.describeLackOfSites(missing);
+  const gone = namesOf(othersOf(learner).filter((other) => other.hasEnded || other.presence !== 'heard'));
+  const missing = table.listSites(learner).filter(({ site, leftOut }) => leftOut !== null || gone.includes(site));
+  return describeLackOfSites(missing);
 }
 
 /** Opens the next round, ends the training, or waits for a silent site without which it cannot go on. */
 function openRoundOrEnd(step: GossipStep): void {
   const { state } = step;
-  const { options, round, coordinator } = state;
-  if (round >= options.rounds || coordinator!.stopped !== null) return end(step);
+  const { options, round, siteTable } = state;
+  if (round >= options.rounds || siteTable!.stopped !== null) return end(step);
   if (awaitsUnheard(state)) return;
 
   if (canGoOnWith(state, membersOf(state))) {
@@ -275,7 +274,7 @@ function openRoundOrEnd(step: GossipStep): void {
   }
   const awaited = othersOf(state).filter(({ presence }) => presence !== 'absent');
   if (canGoOnWith(state, awaited)) return;
-  coordination.stopTraining(step, describeStop(state));
+  table.stopTraining(step, describeStop(state));
   end(step);
 }
 
@@ -307,7 +306,7 @@ function observeStop(step: GossipStep, reason: string): void {
 /** Observes the site's last model with the figures of all sites, once those that are alive have ended too. */
 function deliverIfDue(step: GossipStep): void {
   const { state } = step;
-  const { options, round, weights, first, coordinator } = state;
+  const { options, round, weights, first, siteTable } = state;
   const site = siteOf(state);
   const isIncomplete = membersOf(state).some(({ hasEnded }) => !hasEnded) || awaitsScores(state);
   const isAwaited = isIncomplete && site.idleBeats <= beatsAwaited(options);
@@ -317,7 +316,7 @@ function deliverIfDue(step: GossipStep): void {
   const evaluation = site.evaluation?.round === round ? site.evaluation : poolScores(state);
   const hasMoved = weights!.blob !== first!.blob;
   const lineage = trainsAtSites(options) ? { hasMoved, sites: site.contributions ?? null } : undefined;
-  const model = coordination.completeFinalModel(state, { round, weights: weights!, evaluation, lineage });
+  const model = table.completeFinalModel(state, { round, weights: weights!, evaluation, lineage });
   changeSite(step, { isDelivered: true, evaluation: model.evaluation ?? null });
   if (round > 0) {
     step.issue(saveCommand(state));
@@ -326,7 +325,7 @@ function deliverIfDue(step: GossipStep): void {
     step.issue(...observeFinalModel(state, model, mayGoOn));
   }
   if (site.scoring !== undefined) announceStatus(step);
-  if (coordinator!.stopped !== null) observeStop(step, coordinator!.stopped);
+  if (siteTable!.stopped !== null) observeStop(step, siteTable!.stopped);
 }
 
 /** A site that has ended stays for `awaitSites`, unless its model is saved and no other site can need it. */
@@ -355,11 +354,11 @@ export function beat(step: GossipStep): void {
   const site = siteOf(state);
   const isIdle = (state.phase === 'ended' || state.links.every(({ isLate }) => isLate)) && !waitsToScore(state);
   changeSite(step, { idleBeats: isIdle ? site.idleBeats + 1 : 0, isTaskLost: false });
-  coordination.countPeriod(step, silenceRuleOf(state.options));
+  table.countPeriod(step, silenceRuleOf(state.options));
   sendHeartbeats(step);
   announceStatus(step);
   relink(step);
-  if (state.round === 0) coordination.warnOfUnheard(step, silentBeatsMax);
+  if (state.round === 0) table.warnOfUnheard(step, silentBeatsMax);
 
   if (state.phase === 'ended') exitIfUnneeded(step);
   else if (state.phase === 'rest') train(step);

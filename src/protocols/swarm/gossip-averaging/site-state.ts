@@ -11,16 +11,16 @@ import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { isExcluded } from '../../learning/learner/attendance.ts';
-import {
-  coordinatorOf,
-  knownSpending,
-  startCoordinator,
-  type KnownSite,
-  type SiteStatus,
-} from '../../learning/learner/coordinator.ts';
 import { startLearner } from '../../learning/learner/local-learner.ts';
 import type { ModelReport } from '../../learning/learner/pooling.ts';
 import { ruleInPeriods, silentBeatsMax } from '../../learning/learner/silence.ts';
+import {
+  siteTableOf,
+  knownSpending,
+  startSiteTable,
+  type KnownSite,
+  type SiteStatus,
+} from '../../learning/learner/site-table.ts';
 import { listedSitesMax, type Contributions } from '../../learning/training/contributions.ts';
 import type { PooledEvaluation } from '../../learning/training/site-figures.ts';
 import { trainsAtSites, poolsMetrics } from '../../learning/training/site-metrics.ts';
@@ -39,7 +39,7 @@ export type GossipStatus = SiteStatus & {
 
 export type OtherSite = KnownSite<GossipStatus>;
 
-/** What a site keeps beside its coordinator of sites. */
+/** What a site keeps beside its table of sites. */
 export type SiteState = {
   /** This site's number of training rows; null until it has trained. */
   readonly samples: number | null;
@@ -91,7 +91,7 @@ export function startSite(learner: Learner, input: StartInput): Learner {
     ...(trainsAtSites(options) && poolsMetrics(options) && { scoring: { copies: {}, scores: {}, taken: {} } }),
   };
   const firstStatus: GossipStatus = { leftOut: null, round: 0, hasEnded: false, wantsScore: false };
-  return { ...learner, local, site, ...startCoordinator(input, options, firstStatus) };
+  return { ...learner, local, site, ...startSiteTable(input, options, firstStatus) };
 }
 
 export const siteOf = ({ site }: Learner): SiteState => present(site, 'the state of a site');
@@ -100,7 +100,7 @@ export function changeSite(step: GossipStep, changes: Partial<SiteState>): void 
   step.set({ site: { ...siteOf(step.state), ...changes } });
 }
 
-export const othersOf = (learner: Learner): readonly OtherSite[] => coordinatorOf(learner).others;
+export const othersOf = (learner: Learner): readonly OtherSite[] => siteTableOf(learner).others;
 
 /** Whether this site neither sends nor gets models. A site that has only spent its budget goes on mixing. */
 export const isSelfExcluded = ({ local }: Learner): boolean => isExcluded(local!.leftOut);

@@ -3,7 +3,8 @@
  * neighbours from the sites that take part.
  */
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import { findOther, namesOf, noteAlive, noteReport, noteStatus } from '../../learning/learner/coordinator.ts';
+import { namesOf } from '../../learning/learner/coordinator.ts';
+import { findOther, noteAlive, noteReport, noteStatus } from '../../learning/learner/site-table.ts';
 import type { Learner, GossipStep } from './learner.ts';
 import { firstLink, type Link } from './links.ts';
 import type { SiteStatusSent } from './protocol.ts';

@@ -59,7 +59,7 @@ function siteWith({ options = {}, site = {}, others = [{}], ...changes } = {}) {
       ...options,
     },
     links: known.map((other) => ({ ...firstLink(other.site), round: 4 })),
-    coordinator: { others: known, reports: {}, spending: {}, stopped: null },
+    siteTable: { others: known, reports: {}, spending: {}, stopped: null },
     site: {
       samples: 7,
       idleBeats: 0,
@@ -155,7 +155,7 @@ it.each([
   });
   takeModel(step, b, { round, name: 'n', base: '', whole: weights, difference: null, stepsCharged: 30 });
   expect([step.state.links[0].round, step.state.site.early.length]).toEqual([ofLink, round === ofLink ? 0 : 1]);
-  expect(step.state.coordinator.spending.stepsCharged).toBe(30);
+  expect(step.state.siteTable.spending.stepsCharged).toBe(30);
 });
 
 it.each([
