@@ -5,9 +5,11 @@
  * package, with which models are trained, does not.
  */
 import * as Schema from 'effect/Schema';
+import { truncated } from '../../kernel/text/plain-words.ts';
 import { decodeJson, maybe, type JsonObject } from './json-files.ts';
 import { normalizerOf } from './normalizers.ts';
 import { preTokenizerOf, type Piece } from './pre-tokenizers.ts';
+import { refuse } from './refused.ts';
 import {
   Flag,
   refuseUnsupported,
@@ -55,14 +57,34 @@ type PieceEncoder = (piece: Piece) => number[];
 export interface TextEncoding {
   /** The tokens of a text, in which a special token may be spelled out. */
   readonly encode: (text: string, addsSpecialTokens: boolean) => number[];
-  /** Marks the special tokens that a message spells out, so that `encodeChat` takes them as ordinary text. */
+  /** Hides the special tokens that a message spells out, so that `encodeChat` takes them as ordinary text. */
   readonly escape: (message: string) => string;
   /** The tokens of what a chat template has made of escaped messages. */
   readonly encodeChat: (text: string) => number[];
 }
 
-/** Unicode reserves this noncharacter for a program's internal use. Inside a special token, it prevents a match. */
-const escapeMark = '\uFDD0';
+/**
+ * An escaped character is its code point in six hexadecimal digits. The digits are noncharacters, which Unicode reserves
+ * for a program's internal use, so they match no token. A message's own such noncharacters are escaped too.
+ */
+const escapeZero = 0xfde0;
+const escapeDigit = '[\uFDE0-\uFDEF]';
+const escapedCharacters = new RegExp(`${escapeDigit}{6}`, 'gu');
+
+function escapeCharacter(character: string): string {
+  const digits = character.codePointAt(0)!.toString(16).padStart(6, '0');
+  return digits.replaceAll(/./gu, (digit) => String.fromCodePoint(escapeZero + Number.parseInt(digit, 16)));
+}
+
+function unescapeCharacter(escaped: string): string {
+  const digits = Array.from(escaped, (digit) => digit.codePointAt(0)! - escapeZero);
+  return String.fromCodePoint(digits.reduce((codePoint, digit) => 16 * codePoint + digit));
+}
+
+const refuseSpecial = (token: string): never =>
+  refuse(
+    `this tokenizer can read a part of the chat only as the special token "${truncated(token, 40)}": remove that part`,
+  );
 
 /** Throws `LanguageModelRefused` for a step that is not implemented. An unknown option only causes a warning. */
 export function textEncodingOf(definition: JsonObject, model: SubwordModel): TextEncoding {
@@ -73,11 +95,11 @@ export function textEncodingOf(definition: JsonObject, model: SubwordModel): Tex
   const encodeSubwords = subwordEncoder(options, model);
   const specials = added.filter(({ special }) => special);
   const isNormalized = (token: AddedToken): boolean => token.normalized ?? token.special !== true;
+  const normalizedTokens = added.filter(isNormalized).map((token) => ({ ...token, content: normalize(token.content) }));
 
   function makeEncoder(unescape: (text: string) => string, encodePiece: PieceEncoder): PieceEncoder {
-    const encodeNormalized = aroundAddedTokens(
-      added.filter(isNormalized).map((token) => ({ ...token, content: normalize(token.content) })),
-      ({ text, isFirst }) => preTokenize({ text: unescape(text), isFirst }).flatMap(encodePiece),
+    const encodeNormalized = aroundAddedTokens(normalizedTokens, ({ text, isFirst }) =>
+      preTokenize({ text: unescape(text), isFirst }).flatMap(encodePiece),
     );
     return aroundAddedTokens(
       added.filter((token) => !isNormalized(token)),
@@ -90,14 +112,23 @@ export function textEncodingOf(definition: JsonObject, model: SubwordModel): Tex
   }
 
   const encodePlain = makeEncoder((text) => text, encodeSubwords([]));
-  const encodeEscaped = makeEncoder((text) => text.replaceAll(escapeMark, ''), encodeSubwords(specials));
-  const startOfSpecial = new RegExp(`(?=${patternOf(specials)}).`, 'gsu');
+  const encodeEscaped = makeEncoder(
+    (text) => text.replaceAll(escapedCharacters, unescapeCharacter),
+    encodeSubwords(specials),
+  );
+  const startOfSpecial = new RegExp(`(?=${patternOf(specials)}).|${escapeDigit}`, 'gsu');
+  const normalizedSpecial = new RegExp(patternOf(normalizedTokens.filter(({ special }) => special)), 'u');
   return {
     encode(text, addsSpecialTokens) {
       const tokens = encodePlain({ text, isFirst: true });
       return addsSpecialTokens ? postProcess(tokens) : tokens;
     },
-    escape: (message) => message.replaceAll(startOfSpecial, `$&${escapeMark}`),
+    escape(message) {
+      const escaped = message.replaceAll(startOfSpecial, escapeCharacter);
+      // The normalizer can make a special token of another text, for example by lowering it.
+      const remaining = normalizedSpecial.exec(normalize(escaped));
+      return remaining === null ? escaped : refuseSpecial(remaining[0]);
+    },
     encodeChat: (text) => encodeEscaped({ text, isFirst: true }),
   };
 }
@@ -164,7 +195,9 @@ function subwordEncoder(
     const dividedTexts = new Set(keptAsText.map(({ content }) => content));
     const divide = (token: string): number[] => {
       const [first = '', ...rest] = token;
-      return rest.length === 0 ? fallBack(token) : [...encodeText(first), ...encodeText(rest.join(''))];
+      if (rest.length > 0) return [...encodeText(first), ...encodeText(rest.join(''))];
+      const substitutes = fallBack(token);
+      return substitutes.some(Number.isNaN) ? refuseSpecial(token) : substitutes;
     };
     function encodeText(text: string): number[] {
       return model([text]).flatMap((token) => {

@@ -121,6 +121,41 @@ describe('chat templates', () => {
     }
   });
 
+  /** A tokenizer whose only added token is special, and whose template ends a message with that token. */
+  function withSpecial(files: TokenizerFiles, content: string, normalized: boolean, changes: object = {}): Tokenizer {
+    const added = [{ id: 600, content, special: true, normalized }];
+    const tokenizer = JSON.stringify({ ...JSON.parse(files.tokenizer), added_tokens: added, ...changes });
+    return tokenizerOf({ tokenizer, settings: '{}', chatTemplate: `{{ messages[0].content }}${content}` }, 601);
+  }
+
+  it.for([
+    { name: 'bytes', files: tiny, normalized: false },
+    { name: 'bytes', files: tiny, normalized: true },
+    { name: 'pieces', files: pieces, normalized: false },
+  ])('keep any message as text, however short a special token is: $name, normalized $normalized', async (kind) => {
+    for (const special of ['␃', '🪐', '␃🪐']) {
+      const tokenizer = withSpecial(kind.files, special, kind.normalized);
+      // The noncharacters are those that escape a token.
+      const unit = fc.constantFrom('a', '␃', '🪐', '\uFDD0', '\uFDE0', '\uFDE0\uFDE0\uFDE2\uFDE4\uFDE0\uFDE3');
+      await fc.assert(
+        fc.property(fc.string({ unit }), (middle) => {
+          const content = `a${special}${middle}`;
+          const tokens = tokenizer.encodeChat([{ role: 'user', content }]);
+          expect([tokenizer.decode(tokens), tokens.indexOf(600)]).toEqual([content, tokens.length - 1]);
+        }),
+        { numRuns: 20 },
+      );
+    }
+  });
+
+  it('refuse a message that the tokenizer cannot keep as text', () => {
+    const lowering = withSpecial(tiny, '<end>', true, { normalizer: { type: 'Lowercase' } });
+    expect(() => lowering.encodeChat([{ role: 'user', content: '<END>' }])).toThrow('the special token "<end>"');
+    // The only token for this byte is the special one.
+    const bytes = withSpecial(tiny, '~', false);
+    expect(() => bytes.encodeChat([{ role: 'user', content: '~' }])).toThrow('the special token "~"');
+  });
+
   it.for(['</s>', 'a</s></s>b', '<unk>'])('keep %s as text although a Unigram model has it', (content) => {
     const special = ['<unk>', '</s>'];
     const definition = {
