@@ -31,6 +31,8 @@ export interface ArrivalsParts {
   readonly transport: () => Transport | undefined;
   /** Is told the size of each frame from a peer, and of the blobs that are fetched for it. */
   readonly received?: (bytes: number) => void;
+  /** Is told that a frame was refused for a missing blob. Those of its blobs that did come are no longer needed. */
+  readonly abandoned?: () => void;
   readonly mailbox: Pick<Mailbox<PendingMessage>, 'full' | 'put'>;
 }
 
@@ -130,6 +132,8 @@ export class Arrivals {
     } finally {
       budget.leave(from, bytes);
     }
+    this.#underWay.delete(message);
+    this.#parts.abandoned?.();
     await this.#blame(refused, 'missingBlob', gone);
   }
 

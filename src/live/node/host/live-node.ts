@@ -169,6 +169,7 @@ export class LiveNode {
       hasBlob: (ref, peer) => (peer === specification.id ? blobs.has(ref) : !blobs.mustFetch(ref, peer)),
       transport: () => this.#transport,
       received: (bytes) => this.#device?.count(bytes),
+      abandoned: () => this.#collectIfIdle(),
     });
     const sensed = specification.role.sensesDevice?.(specification.config) === true ? options.device : undefined;
     this.#device = sensed && new NodeDevice(sensed, (device) => this.#inform({ type: 'deviceRead', device }, null));
@@ -361,6 +362,11 @@ export class LiveNode {
     this.#journal.settled();
     if (this.#options.blobs.collectionDue) this.#collectBlobs();
     if (this.#hosted.finished) void this.stop('finished');
+  }
+
+  /** Blobs are collected after steps, but a peer can fill the store without causing a step. */
+  #collectIfIdle(): void {
+    if (!this.#ended && this.#mailbox.isIdle && this.#options.blobs.collectionDue) this.#collectBlobs();
   }
 
   #collectBlobs(): void {
