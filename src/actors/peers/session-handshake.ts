@@ -14,12 +14,14 @@ import {
   AddressSchema,
   isPlainAddress,
   linkTo,
+  ProofSchema,
   type PeerName,
 } from '../../protocols/peers/sessions/contacts.ts';
 import {
   closeCodes,
   fieldsOf,
   handshakeKinds,
+  introductionBytesMax,
   prologue,
   protocolVersion,
   type HandshakeMessage,
@@ -57,16 +59,19 @@ export type HandshakeTicket = {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 const isAddress = Schema.is(AddressSchema);
+const isProof = Schema.is(ProofSchema);
 
 const handshakeOf = ({ profile }: SessionStep): keyof typeof handshakeKinds =>
   profile.encryption.handshake === 'compatible' ? 'compatible' : profile.options.pattern;
 
-const advertisementPayload = ({
-  profile: {
-    options: { advertise },
-  },
-}: SessionStep): { readonly payload?: Uint8Array } =>
-  advertise === undefined ? {} : { payload: encoder.encode(advertise) };
+/** What a caller says beside its key. If both do not fit, the proof goes without the address. */
+function introductionPayload(step: SessionStep, peer: PeerName): { readonly payload?: Uint8Array } {
+  const { advertise = '' } = step.profile.options;
+  const proof = step.outbox(peer)?.proof;
+  const suffix = proof === undefined ? '' : `#${proof}`;
+  const text = advertise.length + suffix.length > introductionBytesMax ? suffix : advertise + suffix;
+  return text === '' ? {} : { payload: encoder.encode(text) };
+}
 
 function begin(
   step: SessionStep,
@@ -114,7 +119,7 @@ export function dial(step: SessionStep, peer: PeerName): void {
   const { id } = begin(step, link, `${self}.${incarnation}.${dialled}`, 'initiator', peer, key);
   const handshake = handshakeOf(step);
   const pin = options.pinned || handshake !== 'XX' ? { peerKey: fromHex(key) } : {};
-  const earlyData = handshake === 'IK' ? advertisementPayload(step) : {};
+  const earlyData = handshake === 'IK' ? introductionPayload(step, peer) : {};
   const call = initiate.call({ link, session: id, handshake, prologue, ...pin, ...earlyData });
   step.vault(ownTicket({ link, id, read: 0 }), call);
 }
@@ -163,7 +168,7 @@ export function takeLater(step: SessionStep, link: string, message: HandshakeMes
     link,
     session: id,
     fields: fieldsOf(message),
-    ...(read === 2 ? advertisementPayload(step) : {}),
+    ...(read === 2 ? introductionPayload(step, session.peer) : {}),
   });
   step.vault(ownTicket({ link, id, read, ...(message.deferred === true ? { deferred: true } : {}) }), call);
 }
@@ -250,7 +255,7 @@ function finishAnswer(
   reply: Message | null,
 ): void {
   const { link } = before;
-  const statedAddress = decoder.decode(result.read!.payload);
+  const [statedAddress = '', proof] = decoder.decode(result.read!.payload).split('#');
   const dialable = addressOf(link) === link && isAddress(link) ? link : null;
   // Until the reply is sent the initiator has no keys, so a refusal goes in the clear.
   const stage = reply === null ? 'confirming' : 'handshake';
@@ -259,6 +264,7 @@ function finishAnswer(
     stage,
     key,
     address: isPlainAddress(statedAddress) ? statedAddress : dialable,
+    ...(isProof(proof) && { proof }),
   });
   const verdict = judgeCaller(step, session);
   if (verdict !== 'admit' && verdict !== 'defer') return refuse(step, session, verdict);

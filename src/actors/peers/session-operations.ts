@@ -17,6 +17,7 @@ import {
   isPlainAddress,
   KeySchema,
   PeerNameSchema,
+  ProofSchema,
   type Contact,
   type Encryption,
   type PeerName,
@@ -50,6 +51,9 @@ type Texts<Field extends string> = { readonly [Name in Field]?: string };
 
 /** How many `keyExchange.start` may be under way for one peer. */
 const dialsMax = 4;
+
+/** The field `proof`, if there is one. */
+const proofIn = ({ proof }: Texts<'proof'> = {}): Texts<'proof'> => (proof === undefined ? {} : { proof });
 
 function expel(step: SessionStep, name: PeerName, reason: string): void {
   endSearch(step, name);
@@ -100,7 +104,7 @@ function apply(step: SessionStep, id: string, change: Change): void {
   if (change.type !== 'dial') return step.finish(id, { result: identityResult(name, key) });
   const operations = step.outbox(name)?.operations ?? [];
   if (operations.length >= dialsMax) return step.finish(id, { reason: 'tooManyHandshakes' });
-  step.setOutbox(name, { operations: [...operations, id] });
+  step.setOutbox(name, { operations: [...operations, id], ...proofIn(change) });
   endSearch(step, name);
   dial(step, name);
 }
@@ -133,7 +137,8 @@ function conflictOf(step: SessionStep, { name, key }: Contact): string | undefin
     : undefined;
 }
 
-function addContact(step: SessionStep, id: string, type: 'dial' | 'accept', contact: Contact): void {
+function addContact(step: SessionStep, id: string, change: Exclude<Change, { type: 'encrypt' }>): void {
+  const { contact } = change;
   const reason = conflictOf(step, contact);
   if (reason !== undefined) return step.finish(id, { reason });
   const known = contactWithKey(step, contact.key);
@@ -143,7 +148,7 @@ function addContact(step: SessionStep, id: string, type: 'dial' | 'accept', cont
     known.metIn === contact.metIn &&
     !known.introduced &&
     !step.profile.guests.includes(contact.name);
-  (isStored || isConfigured(step, contact) ? apply : saveThenApply)(step, id, { type, contact });
+  (isStored || isConfigured(step, contact) ? apply : saveThenApply)(step, id, change);
 }
 
 function rangeOfContact(step: SessionStep, contact: Contact | undefined): AddressRange {
@@ -180,7 +185,7 @@ export function introduce(step: SessionStep, key: string, told: string | null, i
   return contact;
 }
 
-function startExchange(step: SessionStep, input: Texts<'peer' | 'key' | 'address'>, id: string): void {
+function startExchange(step: SessionStep, input: Texts<'peer' | 'key' | 'address' | 'proof'>, id: string): void {
   const key = input.key ?? contactNamed(step, input.peer ?? '')?.key;
   if (key === undefined) return step.finish(id, { reason: 'keyRequired' });
   const known = contactWithKey(step, key);
@@ -189,7 +194,7 @@ function startExchange(step: SessionStep, input: Texts<'peer' | 'key' | 'address
   const scenarioRoute = step.profile.known.length > 0 && input.peer !== undefined ? { address: input.peer } : undefined;
   const route = chosenRoute(input.address, known) ?? scenarioRoute;
   if (route === undefined && !maySearch(step)) return step.finish(id, { reason: 'noAddress' });
-  addContact(step, id, 'dial', { name, key, address: null, ...route });
+  addContact(step, id, { type: 'dial', contact: { name, key, address: null, ...route }, ...proofIn(input) });
 }
 
 /** The key that a text means: a name, a fingerprint with or without spaces, or the key itself. */
@@ -210,7 +215,8 @@ function acceptExchange(
   const known = contactWithKey(step, key);
   const session = step.context.sessions.find((one) => one.key === key);
   const route = chosenRoute(input.address, known) ?? (session === undefined ? { address: null } : callerRoute(session));
-  addContact(step, id, 'accept', { name: input.name ?? known?.name ?? defaultName(key), key, ...route });
+  const name = input.name ?? known?.name ?? defaultName(key);
+  addContact(step, id, { type: 'accept', contact: { name, key, ...route } });
 }
 
 function removePeer(step: SessionStep, { peer }: { readonly peer: string }, id: string): void {
@@ -263,9 +269,14 @@ function listPeers(step: SessionStep, _: ValueMap, id: string): void {
       status: statusOf(step, contact),
       handshake,
       introduced,
+      ...proofIn(session),
     };
   });
-  const requests = incoming(step, 'waiting').map((one) => ({ ...describeKey(one.key), address: addressOf(one.link) }));
+  const requests = incoming(step, 'waiting').map((one) => ({
+    ...describeKey(one.key),
+    address: addressOf(one.link),
+    ...proofIn(one),
+  }));
   step.finish(id, { result: { ...describeKey(key), peers, requests, refused } });
 }
 
@@ -280,6 +291,10 @@ const meant = described(Schema.String.check(Schema.isMaxLength(100)), 'The name,
 const optionalName = described(Schema.optionalKey(PeerNameSchema), 'What this node calls the peer.');
 const optionalKey = described(Schema.optionalKey(KeySchema), 'Its public key.');
 const optionalAddress = described(Schema.optionalKey(AddressSchema), 'Where to dial the peer.');
+const optionalProof = described(
+  Schema.optionalKey(ProofSchema),
+  "Shows that the caller knows the secret of a chat's invitation.",
+);
 
 export const sessionOperations: readonly SessionOperation[] = [
   {
@@ -297,9 +312,10 @@ export const sessionOperations: readonly SessionOperation[] = [
           status: Schema.Literals(['connected', 'connecting', 'offline', 'banned']),
           handshake: Schema.NullOr(EncryptionSchema.fields.handshake),
           introduced: described(Schema.Boolean, 'Whether the peer is known only from a group chat.'),
+          proof: optionalProof,
         }),
       ),
-      requests: Schema.Array(Schema.Struct({ ...identityFields, address: Schema.String })),
+      requests: Schema.Array(Schema.Struct({ ...identityFields, address: Schema.String, proof: optionalProof })),
       refused: Schema.Record(Schema.String, Schema.Int),
     }),
     run: listPeers,
@@ -345,7 +361,7 @@ export const sessionOperations: readonly SessionOperation[] = [
   {
     name: 'keyExchange.start',
     about: 'Adds a contact if it is new, and opens a session with fresh keys.',
-    input: Schema.Struct({ peer: optionalName, key: optionalKey, address: optionalAddress }),
+    input: Schema.Struct({ peer: optionalName, key: optionalKey, address: optionalAddress, proof: optionalProof }),
     result: Schema.Struct({ ...peerFields, status: Schema.Literals(['connected', 'awaitingAcceptance']) }),
     run: startExchange,
   },

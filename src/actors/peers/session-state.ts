@@ -32,6 +32,8 @@ export interface Session {
   readonly key: string;
   /** Where the initiator may be called back. */
   readonly address: string | null;
+  /** At a responder, the proof of an invitation that the initiator has shown. */
+  readonly proof?: string;
   /** The id of the session that was in use when this one was dialled. */
   readonly replaces: string | null;
   /** When it times out, or is pinged. */
@@ -51,6 +53,8 @@ export interface Outbox {
   readonly failures: number;
   readonly retryAt: Micros | null;
   readonly search?: Search | null;
+  /** The proof of an invitation that the dials show. */
+  readonly proof?: string;
 }
 
 /** A search for a contact at the seeds (discovery-search.ts). */
@@ -77,7 +81,7 @@ export type TableName = 'addressRate' | 'identityRate' | 'offenceRate' | 'bans' 
 
 /** What an operation does once its record is on the disk. */
 export type Change =
-  | { readonly type: 'dial' | 'accept' | 'remove'; readonly contact: Contact }
+  | { readonly type: 'dial' | 'accept' | 'remove'; readonly contact: Contact; readonly proof?: string }
   | { readonly type: 'encrypt'; readonly encryption: Encryption };
 
 /** The part of the state that few steps change. It is kept apart so that all other steps copy little. */

@@ -38,10 +38,17 @@ function withFiles({ fields }: PeerOperation['input']): Schema.Struct.Fields {
   );
 }
 
+/** The owner gives an invitation, from which the operator derives the role's `proof`. */
+function inputFieldsOf({ name, input }: PeerOperation): Schema.Struct.Fields {
+  if (name !== 'keyExchange.start') return withFiles(input);
+  const { proof: _proof, ...fields } = input.fields;
+  return { invitation, ...fields };
+}
+
 export const operations: readonly PeerOperation[] = [
   ...ofRole.map((one) => ({
     ...one,
-    input: Schema.Struct({ ...(one.name === 'keyExchange.start' ? { invitation } : {}), ...withFiles(one.input) }),
+    input: Schema.Struct(inputFieldsOf(one)),
     result: Schema.Struct(withFiles(one.result)),
   })),
   {

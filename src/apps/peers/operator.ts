@@ -13,7 +13,7 @@ import { now } from '../learning/cli/privacy/document-files.ts';
 import type { ActorCalls } from './actor-calls.ts';
 import type { Changes } from './changes.ts';
 import type { SeedLinks } from './discovery/seed-links.ts';
-import { invitationText, parseInvitation } from './invitation.ts';
+import { invitationText, parseInvitation, proofOf } from './invitation.ts';
 import { operations } from './operations.ts';
 import { OperationRefused } from './refused.ts';
 import { timeLimitMsOf, type Call, type Json } from './routes.ts';
@@ -93,7 +93,7 @@ export class Operator {
       case 'peers.list':
         return this.#list(signal);
       case 'keyExchange.start':
-        return this.#exchangeKeys(this.#withoutInvitation(input), signal);
+        return this.#exchangeKeys(await this.#withoutInvitation(input), signal);
       case 'chat.send':
         return this.#send(input as { chat: string; text: string });
       case 'chat.receive':
@@ -124,8 +124,12 @@ export class Operator {
     }
   }
 
+  async #readIdentity(): Promise<PeerList> {
+    return (this.#identity ??= await this.#ask<PeerList>('peers.list', {}));
+  }
+
   async #status(version: number): Promise<NodeStatus> {
-    const { key, fingerprint } = (this.#identity ??= await this.#ask<PeerList>('peers.list', {}));
+    const { key, fingerprint } = await this.#readIdentity();
     return {
       invitation: invitationText({ address: this.#parts.peer.address, key }),
       key,
@@ -169,14 +173,17 @@ export class Operator {
     }
   }
 
-  #withoutInvitation({ invitation, ...input }: ValueMap): ValueMap {
+  /** The actor gets only a proof of the invitation's secret, because its inputs reach the journal. */
+  async #withoutInvitation({ invitation, ...input }: ValueMap): Promise<ValueMap> {
     if (invitation === undefined) return input;
     if ('key' in input || 'address' in input) {
       throw new OperationRefused('invalid', 'give either an invitation, or an address and a key');
     }
-    const parsed = parseInvitation(invitation as string);
-    this.#parts.peer.checkAddress(parsed.address);
-    return { ...input, ...parsed };
+    const { address, key, secret } = parseInvitation(invitation as string);
+    this.#parts.peer.checkAddress(address);
+    if (secret === undefined) return { ...input, address, key };
+    const own = await this.#readIdentity();
+    return { ...input, address, key, proof: proofOf(secret, own.key) };
   }
 
   async #send(input: { chat: string; text: string }): Promise<object> {

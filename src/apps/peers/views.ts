@@ -27,8 +27,9 @@ export type PeerList = Readonly<{
     status: string;
     handshake: string | null;
     introduced: boolean;
+    proof?: string;
   }>[];
-  requests: readonly Readonly<{ key: string; fingerprint: string }>[];
+  requests: readonly Readonly<{ key: string; fingerprint: string; proof?: string }>[];
   refused: Readonly<Record<string, number>>;
 }>;
 

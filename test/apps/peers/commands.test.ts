@@ -8,7 +8,13 @@ import { Conversation, messageLines, strangersToldMax } from '../../../src/apps/
 import { areas } from '../../../src/apps/peers/cli/operation-table.ts';
 import { resultLines } from '../../../src/apps/peers/cli/result-lines.ts';
 import { readSettings, writeControl } from '../../../src/apps/peers/folder.ts';
-import { parseInvitation, reachableHost } from '../../../src/apps/peers/invitation.ts';
+import {
+  knowsSecret,
+  parseInvitation,
+  proofOf,
+  reachableHost,
+  withSecret,
+} from '../../../src/apps/peers/invitation.ts';
 import { operations } from '../../../src/apps/peers/operations.ts';
 import { Transcript, transcriptLimits } from '../../../src/apps/peers/transcript.ts';
 import type { Chat } from '../../../src/apps/peers/views.ts';
@@ -100,6 +106,22 @@ it('reads an invitation as people paste it, and refuses a part of one', () => {
   }
 });
 
+it.each(['ws://[::1]:4100/ws', 'ws://a.test/behind/a/proxy', 'peer-01'])('keeps a secret out of %s', (address) => {
+  const [key, secret] = ['ab'.repeat(32), 'cd'.repeat(16)];
+  const invitation = withSecret(`${address}#${key}`, secret);
+  expect(parseInvitation(`'${invitation}'.`)).toEqual({ address, key, secret });
+  // This is how 0.5.0 reads the address.
+  expect(URL.parse(invitation.split('#')[0]!)?.href).toBe(URL.parse(address)?.href);
+});
+
+it('takes a proof only for its secret, and only from the key for which it was made', () => {
+  const proof = proofOf('secret', 'bob');
+  expect(knowsSecret({ key: 'bob', proof }, 'secret')).toBe(true);
+  expect(knowsSecret({ key: 'bob', proof }, 'another')).toBe(false);
+  expect(knowsSecret({ key: 'carol', proof }, 'secret')).toBe(false);
+  expect(knowsSecret({ key: 'bob' }, 'secret')).toBe(false);
+});
+
 it('invites to an address that others can dial', () => {
   const lo = [{ family: 'IPv4', internal: true, address: '127.0.0.1' }];
   expect(reachableHost('0.0.0.0', () => ({ lo, eth: [{ family: 'IPv4', address: '192.0.2.7' }] }) as never)).toBe(
@@ -134,10 +156,10 @@ it('a flood of strangers does not fill the terminal', async () => {
   const requests = Array.from({ length: 100 }, (_, index) => ({ key: `${index}`, fingerprint: `${index}` }));
   const [notices, left] = [[] as string[], new AbortController()];
   const notice = (line: string): void => void (line.includes('Waiting') ? left.abort() : notices.push(line));
-  const conversation = new Conversation(async () => ({ requests, chats: [], lines: [] }) as never, {
+  const conversation = new Conversation(async () => ({ invitation: '', requests, chats: [], lines: [] }) as never, {
     message: () => {},
     notice,
   });
-  await conversation.run({ peers: [], acceptsFirst: false }, new PassThrough(), left.signal);
+  await conversation.run([], new PassThrough(), left.signal);
   expect(notices.filter((line) => line.includes('stranger'))).toHaveLength(strangersToldMax + 1);
 });

@@ -3,41 +3,73 @@ import { spawn } from 'node:child_process';
 import { PassThrough } from 'node:stream';
 import xterm from '@xterm/headless';
 import { expect, it, onTestFinished } from 'vitest';
-import type { History } from '../../../src/apps/peers/views.ts';
+import type { History, PeerList } from '../../../src/apps/peers/views.ts';
 import { ended, launcher } from '../../end-to-end/orrery-process.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { command, eventually, filesWith, introduce, livePeer, onLoopback } from './live-peers.ts';
+
+const invitationIn = (notices: string): string => /'(ws:.+)'/u.exec(notices)![1]!;
 
 async function waitingHost(...flags: readonly string[]) {
   const folder = temporaryFolder();
   const host = command(folder, ['chat', ...onLoopback, ...flags]);
   await eventually(() => host.said.stderr).toContain("orrery chat '");
-  return { ...host, folder, invitation: /'(ws:.+)'/u.exec(host.said.stderr)![1]! };
+  const invitation = invitationIn(host.said.stderr);
+  return { ...host, folder, invitation, secret: invitation.split('/')[3]! };
 }
 
-it('a caller becomes no contact until the host accepts it, and never gets what was typed before', async () => {
+/** The fingerprints of a running peer's contacts. */
+async function contactsOf(folder: string): Promise<string[]> {
+  const { stdout } = await command(folder, ['peer', 'list', '--json']).ended;
+  return (JSON.parse(stdout) as PeerList).peers.map(({ fingerprint }) => fingerprint);
+}
+
+it.each([
+  ['no secret', '/'],
+  ['another secret', `/${'0'.repeat(32)}/../`],
+])('a caller with %s needs /accept, and never gets what was typed before', async (_, segment) => {
   const alice = await waitingHost();
   alice.input.write('meant for Bob\n');
   const carol = await livePeer();
-  await carol.ask('key-exchange start --peer alice', alice.invitation);
+  await carol.ask('key-exchange start --peer alice', alice.invitation.replace(`/${alice.secret}/../`, segment));
   await carol.ask('chat start alice');
   await eventually(() => alice.said.stderr).toMatch(/A stranger asks|Accepted/u);
-  expect(JSON.parse((await command(alice.folder, ['peer', 'list', '--json']).ended).stdout).peers).toEqual([]);
+  expect(await contactsOf(alice.folder)).toEqual([]);
 
   alice.input.write(`/accept ${carol.fingerprint}\n`);
   await eventually(() => alice.said.stderr).toContain(' is here.');
   alice.input.write('meant for Carol\n');
   await eventually(() => carol.ask('chat history')).toMatchObject({ lines: [{ text: 'meant for Carol' }] });
+  expect(alice.said.stderr).toContain('Not sent: what you typed before');
 });
 
-it('piped lines that have no addressee are an error, which names the flag', async () => {
+it('an invitation admits one caller, and its secret reaches no file', async () => {
+  const alice = await waitingHost('--journal');
+  const [bob, carol] = [await livePeer(temporaryFolder(), '--journal'), await livePeer()];
+  await bob.ask('key-exchange start', alice.invitation);
+  await eventually(() => alice.said.stderr).toContain(`Accepted the peer with the fingerprint ${bob.fingerprint}`);
+  await bob.stop();
+  await carol.ask('key-exchange start', alice.invitation);
+  await eventually(() => alice.said.stderr).toContain(`/accept ${carol.fingerprint.replaceAll(' ', '')}`);
+  expect(await contactsOf(alice.folder)).toEqual([bob.fingerprint]);
+
+  await Promise.all([alice.stop(), carol.stop()]);
+  expect([alice, bob, carol].flatMap(({ folder }) => filesWith(folder, alice.secret))).toEqual([]);
+});
+
+it('piped lines wait for the guest, also for one that is a contact already', async () => {
+  const [alice, bob] = [await livePeer(), await livePeer()];
+  await introduce(alice, bob, 'bob');
+  const host = command(alice.folder, ['chat']);
+  host.input.end('hello\n');
+  await eventually(() => host.said.stderr).toContain('No chat has begun.');
+  const guest = command(bob.folder, ['chat', invitationIn(host.said.stderr)]);
+  expect(await host.ended).toMatchObject({ exitCode: 0 });
+  expect(await guest.ended).toMatchObject({ exitCode: 0, stdout: 'alice> hello\n' });
+});
+
+it('two people talk after one command each, a third is not let in, and no text stays on disk', async () => {
   const alice = await waitingHost();
-  alice.input.end('hello\n');
-  expect(await alice.ended).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('--accept-first') });
-});
-
-it('with --accept-first, two people talk at once, a third is not let in, and no text stays on disk', async () => {
-  const alice = await waitingHost('--accept-first');
   const folder = temporaryFolder();
   const bob = command(folder, ['chat', alice.invitation, ...onLoopback]);
   bob.input.write('Grüße aus Köln 👋\n//etc\n');
@@ -57,12 +89,13 @@ it('with --accept-first, two people talk at once, a third is not let in, and no 
   const [hers, his] = ends.map(({ stderr }) =>
     /Your fingerprint: (.+)[^]*mode ratchet[^]*has the fingerprint (.+)/u.exec(stderr)!,
   );
+  expect(alice.said.stderr.match(/A stranger asks/gu)).toHaveLength(1);
   expect([hers![1], hers![2]]).toEqual([his![2], his![1]]);
   expect([alice.folder, folder].flatMap((one) => filesWith(one, 'Grüße'))).toEqual([]);
 });
 
 it('a process delivers all piped lines in order, and then exits', async () => {
-  const alice = await waitingHost('--accept-first');
+  const alice = await waitingHost();
   const bob = spawn(process.execPath, [launcher, 'chat', alice.invitation, '--data', temporaryFolder(), ...onLoopback]);
   onTestFinished(() => void bob.kill('SIGKILL'));
   const lines = Array.from({ length: 80 }, (_, index) => `line ${index}`);

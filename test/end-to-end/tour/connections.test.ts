@@ -12,7 +12,7 @@ test('peer, chat: a guest follows the invitation of a peer, and each reads the l
   const peer = shell.start('peer start --data alice --listen 127.0.0.1:0');
   const invitation = await peer.prints(/^invitation=(.+)/mu);
   const alice = shell.start('chat --data alice');
-  await alice.prints(/A stranger needs your \/accept/u);
+  await alice.prints(/This invitation admits one peer/u);
   const bob = shell.start(`chat ${invitation} --data bob --listen 127.0.0.1:0`);
   const fingerprint = await bob.prints(/Your fingerprint: (.+)/u);
   alice.input.write(`${await alice.prints(/type: (\/accept \w+)/u)}\n`);

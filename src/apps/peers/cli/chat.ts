@@ -8,27 +8,25 @@ import { clientOf } from '../client.ts';
 import { peerFolder } from '../folder.ts';
 import { OperationRefused } from '../refused.ts';
 import type { Call } from '../routes.ts';
-import type { ChatFlags } from './commands.ts';
-import { Conversation, type Partners } from './conversation.ts';
+import type { StartFlags } from './commands.ts';
+import { Conversation } from './conversation.ts';
 import { reporting } from './operate.ts';
 
-export function chat(peers: readonly string[], given: ChatFlags, terminal: Terminal): Promise<number> {
-  const { acceptFirst: acceptsFirst = false, ...flags } = given;
-  const partners = { peers, acceptsFirst };
+export function chat(peers: readonly string[], flags: StartFlags, terminal: Terminal): Promise<number> {
   return reporting(flags, terminal, async () => {
     const folder = peerFolder(flags.data, terminal.environment);
     const running = clientOf(folder);
     if (running !== undefined) {
-      if (Object.keys(flags).every((flag) => flag === 'data')) return converse(running.call, partners, terminal);
-      const advice = 'leave out all flags but --data and --accept-first to use it, or name another folder with --data';
+      if (Object.keys(flags).every((flag) => flag === 'data')) return converse(running.call, peers, terminal);
+      const advice = 'leave out all flags but --data to use it, or name another folder with --data';
       throw new OperationRefused('invalid', `a peer is already running in ${folder}: ${advice}`);
     }
     const own = await (await import('./start.ts')).startPeer(flags, terminal);
-    return Promise.race([converse(own.call, partners, terminal), own.failure]).finally(own.close);
+    return Promise.race([converse(own.call, peers, terminal), own.failure]).finally(own.close);
   });
 }
 
-async function converse(call: Call, partners: Partners, terminal: Terminal): Promise<void> {
+async function converse(call: Call, peers: readonly string[], terminal: Terminal): Promise<void> {
   const input = terminal.input?.() ?? Readable.from([]);
   const screen = 'isTTY' in input && input.isTTY === true ? terminal.screen : undefined;
   const editing = screen && { output: outputOf(screen), terminal: true, prompt: 'you> ' };
@@ -48,11 +46,7 @@ async function converse(call: Call, partners: Partners, terminal: Terminal): Pro
       prompting === undefined ? write(line) : abovePrompt(reader, prompting, () => write(line));
   const conversation = new Conversation(call, { message: above(terminal.result), notice: above(terminal.words) });
   try {
-    await conversation.run(
-      partners,
-      reader[Symbol.asyncIterator](),
-      AbortSignal.any([terminal.interrupted, left.signal]),
-    );
+    await conversation.run(peers, reader[Symbol.asyncIterator](), AbortSignal.any([terminal.interrupted, left.signal]));
   } finally {
     reader.close();
   }

@@ -25,10 +25,6 @@ export interface StartFlags extends PeerFlags, DiscoveryFlags {
   readonly httpLimits?: HttpSettings;
 }
 
-export interface ChatFlags extends StartFlags {
-  readonly acceptFirst?: boolean;
-}
-
 type End = (exitCode: number) => void;
 
 const dataFlag = ['--data <dir>', 'folder of the peer (default: $ORRERY_PEER or ~/.local/share/orrery/peer)'] as const;
@@ -86,15 +82,14 @@ function withStartFlags(command: Command): Command {
 function addChat(program: Command, { terminal }: Surroundings, end: End): void {
   withStartFlags(program.command('chat').description('talk to peers in private, in the terminal'))
     .argument('[peers...]', 'invitations, or names of known peers (default: print an invitation and wait)')
-    .option('--accept-first', 'talk to the first peer that calls, whoever it is, and send it what was typed before')
     .addHelpText(
       'after',
       examples(
-        ['print an invitation, and wait for a call', 'orrery chat'],
+        ['print an invitation, and talk to the peer that follows it', 'orrery chat'],
         ['start a group with two known peers', 'orrery chat bob carol'],
       ),
     )
-    .action(async (peers: string[], flags: ChatFlags) =>
+    .action(async (peers: string[], flags: StartFlags) =>
       end(await (await import('./chat.ts')).chat(peers, flags, terminal)),
     );
 }

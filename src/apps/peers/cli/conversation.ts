@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
 import { interruption } from '../../../terminal/interruption.ts';
+import { knowsSecret, newSecret, withSecret } from '../invitation.ts';
 import { OperationRefused } from '../refused.ts';
 import type { Call } from '../routes.ts';
 import {
@@ -23,14 +24,6 @@ import {
 export interface ChatOutput {
   readonly message: (line: string) => void;
   readonly notice: (line: string) => void;
-}
-
-/** Whom a conversation is with. Without `peers` it waits for a call. */
-export interface Partners {
-  /** Invitations, or names of contacts. */
-  readonly peers: readonly string[];
-  /** Whether the owner has chosen to talk to the first caller, also if that is a stranger. */
-  readonly acceptsFirst: boolean;
 }
 
 const help = [
@@ -91,10 +84,10 @@ export class Conversation {
   #lastSent = 0;
   /** Typed messages that the node has not taken. */
   #untaken = 0;
-  /** Whether a message was refused because no chat had begun. */
-  #hasRefusedEarly = false;
-  #acceptsFirst = false;
-  #hasAccepted = false;
+  /** The secret of the printed invitation, until a caller has used it. */
+  #secret: string | undefined;
+  /** The fingerprint of that caller. */
+  #guest: string | undefined;
 
   constructor(call: Call, output: ChatOutput) {
     this.#call = call;
@@ -102,16 +95,13 @@ export class Conversation {
   }
 
   /** Ends with the input, the chat or the signal. Throws `OperationRefused`, also if messages were not delivered. */
-  async run(partners: Partners, typed: AsyncIterable<string>, interrupted: AbortSignal): Promise<void> {
+  async run(peers: readonly string[], typed: AsyncIterable<string>, interrupted: AbortSignal): Promise<void> {
     const talk = async (): Promise<void> => {
-      await this.#begin(partners);
+      await this.#begin(peers);
       await Promise.race([this.#follow(), this.#type(typed)]);
     };
     await Promise.race([talk(), interruption(interrupted)]).finally(() => this.#ended.abort());
-    if (this.#id === undefined) {
-      if (this.#hasRefusedEarly) throw new OperationRefused('declined', 'no chat has begun, so nothing was sent');
-      return;
-    }
+    if (this.#id === undefined) return;
     const { undelivered } = await this.#call<{ undelivered: number }>('chat.close', { chat: this.#id }).catch(
       (error: unknown) => {
         if (error instanceof OperationRefused && error.kind === 'declined') return { undelivered: 0 }; // The page has closed it.
@@ -138,18 +128,16 @@ export class Conversation {
     this.#told.set(subject, text);
   }
 
-  async #begin({ peers: targets, acceptsFirst }: Partners): Promise<void> {
+  async #begin(targets: readonly string[]): Promise<void> {
     const { invitation, fingerprint } = await this.#call<NodeStatus>('node.status');
     this.#notice(`Your fingerprint: ${fingerprint}`);
     const { chats } = await this.#call<History>('chat.history');
     this.#older = new Set(chats.map(({ chat }) => chat));
     if (targets.length === 0) {
-      // Strangers that wait already have not answered this invitation, so they are only announced.
-      await this.#meetStrangers(await this.#call<PeerList>('peers.list'));
-      this.#acceptsFirst = acceptsFirst;
-      const rule = acceptsFirst ? 'The first peer that calls is accepted' : 'A stranger needs your /accept';
-      this.#notice(`Waiting. ${rule}. The other person runs:`);
-      this.#output.notice(`  orrery chat ${shellWord(invitation)}`);
+      this.#announceStrangers(await this.#call<PeerList>('peers.list'));
+      this.#secret = newSecret();
+      this.#notice('Waiting. This invitation admits one peer, so send it in private. The other person runs:');
+      this.#output.notice(`  orrery chat ${shellWord(withSecret(invitation, this.#secret))}`);
       for (const chat of chats.filter(isOpen)) {
         this.#notice(`A chat with ${membersOf(chat)} is still open: /resume ${chat.chat}`);
       }
@@ -210,14 +198,16 @@ export class Conversation {
     for (let after: number | undefined; !signal.aborted; await delay(pauseMs.reading)) {
       const changed: Promise<NodeStatus> = this.#call('node.status', after === undefined ? {} : { after }, signal);
       after = (await (this.#chat === undefined ? Promise.race([changed, this.#resumed.promise]) : changed))?.version;
-      const list = await this.#call<PeerList>('peers.list', {}, signal);
       const { chats, lines } = await this.#call<History>('chat.history', { after: this.#lastLine }, signal);
+      // The list is read last, so that it has the proof of a guest whose chat has begun.
+      const list = await this.#call<PeerList>('peers.list', {}, signal);
       if (signal.aborted) return;
+      if (this.#id === undefined) await this.#acceptGuest(list);
       // An older chat is taken up only if a peer has written in it; its other end may be gone.
       const isActive = ({ chat, state }: Chat): boolean =>
         !this.#older.has(chat) || (state === 'open' && lines.some((line) => line.chat === chat && line.from !== null));
       this.#id ??= chats.find(isActive)?.chat;
-      await this.#meetStrangers(list);
+      this.#announceStrangers(list);
       if (this.#id === undefined) continue;
       const chat = chats.find((one) => one.chat === this.#id);
       if (chat !== undefined) this.#show(chat, lines, list);
@@ -230,12 +220,21 @@ export class Conversation {
     }
   }
 
-  async #meetStrangers({ requests }: PeerList): Promise<void> {
-    for (const { key, fingerprint } of requests.filter((request) => !this.#strangers.has(request.key))) {
-      if (this.#acceptsFirst && !this.#hasAccepted && this.#id === undefined) {
-        this.#hasAccepted = true;
-        await this.#accept(key);
-      } else if (this.#strangers.size < strangersToldMax) {
+  /** Accepts the first caller that knows the secret. It may be a contact already. */
+  async #acceptGuest({ requests, peers }: PeerList): Promise<void> {
+    const secret = this.#secret;
+    if (secret === undefined) return;
+    const guest = [...peers, ...requests].find((caller) => knowsSecret(caller, secret));
+    if (guest === undefined) return;
+    this.#secret = undefined;
+    this.#guest = guest.fingerprint;
+    await this.#accept(guest.key);
+  }
+
+  #announceStrangers({ requests }: PeerList): void {
+    for (const { key, fingerprint } of requests) {
+      if (this.#strangers.has(key) || fingerprint === this.#guest) continue;
+      if (this.#strangers.size < strangersToldMax) {
         this.#strangers.add(key);
         const accept = `/accept ${fingerprint.replaceAll(' ', '')}`;
         this.#notice(`A stranger asks to connect. Compare its fingerprint by phone or in person, and type: ${accept}`);
@@ -296,15 +295,13 @@ export class Conversation {
         return Promise.race([sending.then(() => this.#drained()), delay(graceMs, undefined, { ref: false })]);
       }
       if (/^\/(?!\/)/u.test(line)) await this.#obey(wordsOf(line)).catch((error: Error) => this.#notice(error.message));
-      else if (line.trim() === '') continue;
-      else if (this.#id === undefined && !this.#acceptsFirst) {
-        this.#hasRefusedEarly = true;
-        this.#notice(
-          'Not sent: no chat has begun. With --accept-first, such a line goes to the first peer that calls.',
-        );
-      } else {
+      else if (line.trim() !== '') {
+        const isEarly = this.#id === undefined;
+        if (isEarly) {
+          this.#tell('early', 'No chat has begun. What you type goes only to the peer with your invitation.');
+        }
         this.#untaken += 1;
-        sending = sending.then(() => this.#send(line.replace(/^\//u, '')));
+        sending = sending.then(() => this.#send(line.replace(/^\//u, ''), { isEarly }));
       }
     }
     await sending;
@@ -315,8 +312,15 @@ export class Conversation {
     while (this.#outstanding(Math.min, this.#chat?.members.filter(isPresent)) > 0) await this.#refreshed.promise;
   }
 
-  async #send(text: string): Promise<void> {
+  /** `isEarly` says that the text was typed before the chat began, and so without knowing its members. */
+  async #send(text: string, { isEarly }: { readonly isEarly: boolean }): Promise<void> {
     if (this.#chat === undefined) await this.#refreshed.promise;
+    if (isEarly && this.#chat!.members.some(({ fingerprint }) => fingerprint !== this.#guest)) {
+      return this.#tell(
+        'early',
+        'Not sent: what you typed before this chat was only for the peer with your invitation.',
+      );
+    }
     while (this.#outstanding(Math.max) >= unsentMax) await this.#refreshed.promise;
     try {
       this.#lastSent = (

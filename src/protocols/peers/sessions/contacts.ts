@@ -33,6 +33,12 @@ export const PeerNameSchema: Schema.Codec<string> = text(
   'up to 64 letters, digits, dots and dashes',
 );
 export const KeySchema: Schema.Codec<string> = text(/^[0-9a-f]{64}$/u, 'a public key of 64 hexadecimal digits');
+/** With a proof, a caller shows that it knows the secret of an invitation. The role only passes it to its owner. */
+export const proofDigits = 32;
+export const ProofSchema: Schema.Codec<string> = text(
+  new RegExp(`^[0-9a-f]{${proofDigits}}$`, 'u'),
+  `${proofDigits} hexadecimal digits`,
+);
 export const AddressSchema: Schema.Codec<string> = text(
   /^[\w.:/[\]~%-]{1,300}$/u,
   'an address such as ws://host:9091/ws',

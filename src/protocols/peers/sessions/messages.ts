@@ -49,8 +49,10 @@ const hello = { session, version: Schema.String.check(Schema.isMaxLength(16)) };
 const ephemeral = PublicKeySchema;
 const sealedKey = sealedSchema([['publicKey']]);
 const payload = sealedSchema([[]]);
-/** The initiator's key and its advertised address. In IK that address is early data. */
-const introduction = { sealedKey, payload: sealedSchema([[]], 316) };
+export const introductionBytesMax = 300;
+const tagBytes = 16;
+/** The initiator's key, and the text `ADDRESS#PROOF`, of which each part is optional. In IK that text is early data. */
+const introduction = { sealedKey, payload: sealedSchema([[]], introductionBytesMax + tagBytes) };
 const deferred = Schema.optionalKey(Schema.Literal(true));
 const sealed = { sealed: true };
 
