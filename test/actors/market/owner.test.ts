@@ -17,6 +17,7 @@ import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
 import { privacyLoss } from '../../../src/ml/privacy/accountant.ts';
 import type { DataLease } from '../../../src/protocols/market/data-leases/entries.ts';
 import { statedArtifactOf } from '../../../src/protocols/market/data-leases/stated-artifact.ts';
+import type { Survey } from '../../../src/protocols/market/home/acts.ts';
 import { planLeaseTask } from '../../../src/protocols/market/home/planning.ts';
 import { trainRoundTask, type RoundInput, type RoundResult } from '../../../src/protocols/market/home/round.ts';
 import { trainingDigest } from '../../../src/protocols/market/home/terms.ts';
@@ -25,6 +26,11 @@ import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { timestampOf } from '../../../src/protocols/personal-data/documents.ts';
 import { afterEnd, clinicRun, enrolment, inRound, lease, offering, revocation, shortTurns } from './owner-stories.ts';
 import { nothingLearned } from './stories.ts';
+
+const ownerOf = (part: Part): RoleDefinition => ({
+  ...owner,
+  machine: clientRole({ name: 'owner', about: '', protocols: [], tasks: [], parts: [part] }).machine,
+});
 
 const again = (at: unknown) => lease({}, at, { name: 'again' });
 const revoking = [...offering(), lease(), revocation(inRound(2)), again(afterEnd)];
@@ -110,6 +116,29 @@ test('a consent that expires ends the lease', async () => {
   const [[reason, done, refund]] = run.ends as [[string, number, number]];
   expect([reason, refund]).toEqual(['consentExpired', 100 * (20 - done)]);
 });
+
+test.each(['kept', 'lost'])(
+  'an idle owner without a chain destroys expired keys in time, with rows %s',
+  async (rows) => {
+    const erasedAtUs: number[] = [];
+    const watched: Part = {
+      ...owning,
+      start: (step, own, keys, records) => owning.start(step, own, keys, rows === 'kept' ? records : {}),
+      answered(step, own, about, result, refusal) {
+        if ((result as Survey | null)?.isErased === true) erasedAtUs.push(step.at);
+        owning.answered!(step, own, about, result, refusal);
+      },
+    };
+    const [enrol] = offering({ madeUp: { purpose: 'triage', until: '1970-01-01T00:00:03Z' } });
+    const faults = [
+      { id: 'chain', at: '500ms', powerOff: { validator: 1 }, restart: '5s' },
+      { id: 'owner', at: '1s', powerOff: { owner: 1 }, restart: '200ms' },
+    ];
+    await clinicRun([enrol!, { at: '6s', name: 'market.offers' }], { faults }, { roles: [ownerOf(watched)] });
+    // The retention ends at 3 s, and a status period has 400 ms.
+    expect(erasedAtUs).toEqual([expect.toSatisfy((atUs) => atUs >= 3_000_000 && atUs < 3_500_000)]);
+  },
+);
 
 test('a lease that the owner will not run is refunded with a reason, and charges no budget', async () => {
   const unfit = [{ delta: 0.01 }, { model: 'linear-svm.ts' }, { model: { layers: ['dense 3'] } }];
@@ -258,10 +287,6 @@ describe('planted bugs', () => {
       owning.proved!(step, own, key, { ...entry, status: 'expired', done: 1 }, proof);
     },
   };
-  const ownerOf = (part: Part): RoleDefinition => ({
-    ...owner,
-    machine: clientRole({ name: 'owner', about: '', protocols: [], tasks: [], parts: [part] }).machine,
-  });
 
   test.each([
     ['an owner takes back no charge for a delivered round', ownerOf(generous), spending],

@@ -22,6 +22,7 @@ import type { AnyConsent } from '../../personal-data/consent.ts';
 import { withHash } from '../../personal-data/documents.ts';
 import {
   deleteExpired,
+  enrolledPersons,
   hasPersonalData,
   readBudget,
   readRowEncodings,
@@ -174,7 +175,10 @@ function survey(input: Surveying, vault: ActContext): Survey {
     return typeof members === 'string' ? [[lease, members] as const] : [];
   });
   const names = new Set(stored.sealed.map(({ dataProduct }) => dataProduct));
-  const times = stored.sealed.flatMap((person) => Object.values<string>(readConsent(vault, person)?.retention ?? {}));
+  // A person can have a key but no rows, if the rows are lost or the node stopped during the enrolment.
+  const times = enrolledPersons(vault).flatMap((person) =>
+    Object.values<string>(readConsent(vault, person)?.retention ?? {}),
+  );
   return {
     products: Array.from(names, (name) => surveyProduct(input, stored, name, vault)),
     faults: Object.fromEntries(faults),
