@@ -6,6 +6,7 @@
  * the nonce, the command signs with the next one. Two equal commands that read the same nonce make one transaction, and
  * only one of them reports success.
  */
+import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
@@ -21,7 +22,14 @@ import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { amountOf, countOf, decimal, type Call } from './flags.ts';
 import { ChainFailed, type Shown } from './outcomes.ts';
 import { chooseSources, openReader, Reader } from './reader.ts';
-import { forgetUnconfirmed, locateUnconfirmed, markShared, readUnconfirmed, saveUnconfirmed } from './unconfirmed.ts';
+import {
+  forgetNonce,
+  forgetUnconfirmed,
+  locateUnconfirmed,
+  markDuplicate,
+  readUnconfirmed,
+  saveUnconfirmed,
+} from './unconfirmed.ts';
 import { notVerified, trustOf } from './verifier.ts';
 import { walletOf } from './wallets.ts';
 
@@ -42,7 +50,7 @@ function passingFor({ flags: { wait, nonce } }: Call, mayBeKnown: boolean): Read
 
 const advice: Readonly<Record<string, string>> = {
   unknownAccount: 'the sender has never had tokens, so it cannot pay the fee',
-  insufficientFunds: 'the balance does not cover the amount and the fee',
+  insufficientFunds: 'the balance does not cover the amount and the fee, or the price of room in a large state',
   feeUnaffordable: 'the balance does not cover the fee',
   feeTooLow: 'raise --fee, or leave it out',
   underpriced:
@@ -278,7 +286,8 @@ async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promis
   if (earlier !== undefined) terminal.words('An equal command has ended without an outcome, so this one continues it.');
   const unsigned = earlier === undefined ? fresh : { ...fresh, nonce: earlier.nonce, fee: givenFee ?? earlier.fee };
   const transaction = { ...unsigned, signature: sign(bytesToSign(reader.chain, unsigned)) };
-  if (givenNonce === undefined) saveUnconfirmed(file, transaction);
+  const command = randomUUID();
+  if (givenNonce === undefined) saveUnconfirmed(file, command, transaction);
 
   const open: OpenNext = ({ validator: before }) => {
     const others = validators.filter((validator) => validator !== before);
@@ -290,16 +299,17 @@ async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promis
   const isNew = !isResumed && givenNonce === undefined && !Object.hasOwn(transaction.action, 'call');
   try {
     const shown = await deliver(call, untilMs, { transaction, isResumed, isNew }, reader, open);
-    const isFirstToTell = forgetUnconfirmed(file);
-    if (!isFirstToTell && givenNonce === undefined) throw makeSharedFailure(transaction);
+    // A command with --nonce may be the repetition of one without.
+    if (givenNonce !== undefined) forgetNonce(file, givenNonce);
+    else if (!forgetUnconfirmed(file, command)) throw makeSharedFailure(transaction);
     return shown;
   } catch (error) {
     if (!(error instanceof ChainFailed) || givenNonce !== undefined) throw error;
     // Any other refusal is no outcome, because a Byzantine validator may pass on a transaction that it has refused.
-    if (error.reason === 'nonceUsed') forgetUnconfirmed(file);
-    else if (error.reason === 'duplicate') markShared(file);
-    // An equal command may have marked the file meanwhile, and this one must remain safe to repeat.
-    else if (readUnconfirmed(file) === undefined) saveUnconfirmed(file, transaction);
+    if (error.reason === 'nonceUsed') forgetUnconfirmed(file, command);
+    else if (error.reason === 'duplicate') markDuplicate(file, command);
+    // An equal command may have removed the file meanwhile, and this one must remain safe to repeat.
+    else if (readUnconfirmed(file) === undefined) saveUnconfirmed(file, command, transaction);
     throw error;
   }
 }

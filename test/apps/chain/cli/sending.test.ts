@@ -1,7 +1,6 @@
 /** Verbs that send: they wait for a proof, can be repeated, and carry governance through. */
 import { copyFileSync, globSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { markShared } from '../../../../src/apps/chain/cli/unconfirmed.ts';
 import { readWallet } from '../../../../src/apps/chain/cli/wallets.ts';
 import { nonceOf } from '../../../../src/protocols/chain/ledger/execution.ts';
 import { prove, valueAt } from '../../../../src/protocols/chain/ledger/state-tree.ts';
@@ -105,16 +104,33 @@ it.each(['waits', 'becomes final'])('a later transfer pays after one failed as a
   expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '700' });
 });
 
-it('a transfer that timed out is paid once although an equal one failed as a duplicate meanwhile', async () => {
+it.each(['is killed', 'times out'])('a transfer that %s after its twin failed is paid once', async (end) => {
   const served = await ServedLedger.open();
   served.isLive = false;
-  served.forgeries['chain.submit'] = () => markShared(globSync(served.file('**/*.unconfirmed'))[0]!);
-  expect(await served.chain(...pay, '--timeout', '0')).toMatchObject({ exitCode: 22, json: { reason: 'timeout' } });
+  const findFile = () => globSync(served.file('**/*.unconfirmed'))[0];
+  const [submitted, twinEnded] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let overtaking: Promise<unknown> | undefined;
+  // The twin begins first, but the other command is the first to submit.
+  served.forgeries['chain.prove'] = async () => {
+    if (findFile() === undefined || overtaking !== undefined) return;
+    overtaking = served.chain(...pay, '--timeout', '0');
+    await submitted.promise;
+  };
+  served.forgeries['chain.submit'] = () => {
+    submitted.resolve();
+    return twinEnded.promise;
+  };
+  expect(await served.chain(...pay)).toMatchObject({ json: { reason: 'duplicate' } });
+  copyFileSync(findFile()!, served.file('at-the-kill'));
+  twinEnded.resolve();
+  expect(await overtaking).toMatchObject({ exitCode: 22 });
+  if (end === 'is killed') copyFileSync(served.file('at-the-kill'), findFile()!);
 
   served.forgeries = {};
   served.finalize();
   served.isLive = true;
   expect(await served.chain(...pay)).toMatchObject({ exitCode: 0, json: { nonce: 0 } });
+  expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '600' });
 });
 
 it('a repeated transfer takes a new nonce only if another action has taken the earlier one', async () => {

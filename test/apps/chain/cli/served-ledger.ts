@@ -126,7 +126,7 @@ export class ServedLedger {
   readonly operate = async (name: string, input: ValueMap) => {
     const result = this.#answer(name as Name, input as never);
     if (typeof result === 'string') return { declined: result };
-    return { result: (this.forgeries[name as Name]?.(result as never) ?? result) as Value };
+    return { result: ((await this.forgeries[name as Name]?.(result as never)) ?? result) as Value };
   };
 
   readonly file = (name: string): string => join(this.folder, name);
