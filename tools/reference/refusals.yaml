@@ -162,7 +162,7 @@ Transactions:
   duplicateContributor duplicateMember duplicateParameter duplicateSigner: a list names one of these twice
   evidenceExpired malformedBallot noConflict notInEpoch unknownKey: evidence of a double vote is too old or malformed, shows no conflict, or names no validator of that epoch
   feeTooLow: the fee is below `minimumFee`; raise `--fee`, or leave it out
-  feeUnaffordable insufficientFunds: the balance does not cover the fee, or the amount
+  feeUnaffordable insufficientFunds: the balance does not cover the fee, the amount, or the price of room in the state
   fixedParameter outOfRange unknownParameter: governance cannot change this parameter, or not to this value
   insufficientStake stakeTooSmall: the account has less stake than it withdraws, or than a candidate needs
   jobEnded: the job is no longer open

@@ -10,6 +10,7 @@ import { accountKey } from './entries.ts';
 import { actAsCouncil, propose, vote } from './governance.ts';
 import { closeRound, contribute, postJob } from './jobs.ts';
 import { bond, unbond } from './stakes.ts';
+import { chargeGrowth } from './state-price.ts';
 import { stateLimits } from './state-tree.ts';
 import {
   transactionBytesMax,
@@ -96,9 +97,14 @@ export function applyTransaction(draft: Draft, transaction: Transaction): Refusa
       const to = 'to' in action ? action.to : null;
       const amount = 'amount' in action ? action.amount : null;
       draft.emit('transaction-finalized', { id, from, nonce, type: action.type, fee, to, amount });
+      const bytesBeforeAction = draft.bytes;
       const refusal = act(draft, { from, id }, action);
+      if (refusal !== undefined) return refusal;
       const limit = sizeLimitOf(action, draft.added > added);
-      return refusal ?? (draft.bytes > bytes && draft.bytes > limit ? 'stateFull' : undefined);
+      if (draft.bytes > bytes && draft.bytes > limit) return 'stateFull';
+      // What a full state must still take is temporary, and costs nothing.
+      const isTemporary = limit === Infinity || action.type === 'unstake';
+      return isTemporary ? undefined : chargeGrowth(draft, from, bytesBeforeAction);
     })
   );
 }

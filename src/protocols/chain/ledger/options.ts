@@ -46,7 +46,7 @@ const moduleOptions = ledgerModules.flatMap(({ options }) => options ?? []);
 const LedgerSchema = Schema.Struct({
   rules: described(
     Schema.optionalKey(between(1, unseatingRules)),
-    "The version of the ledger's rules; by default 3, the newest. From 2 on, an account can replace its vote key. Under 3, a double vote under a replaced key also costs the seat. A running chain adopts a later version by a proposal of `ledgerRules`.",
+    "The version of the ledger's rules; by default 3, the newest. From 2 on, an account can replace its vote key. Under 3, a double vote under a replaced key also costs the seat, and room in the state has a price. A running chain adopts a later version by a proposal of `ledgerRules`.",
   ),
   signatures: option(
     Schema.Literals(schemeNames),

@@ -2,7 +2,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { fromBigInt, toBigInt } from '../../../../src/kernel/numbers/integers.ts';
+import { applyTransaction } from '../../../../src/protocols/chain/ledger/actions.ts';
+import { tokensIn } from '../../../../src/protocols/chain/ledger/audit.ts';
 import { blockBytesMax, bodyRoot, type Block, type Header } from '../../../../src/protocols/chain/ledger/blocks.ts';
+import { Draft } from '../../../../src/protocols/chain/ledger/draft.ts';
 import { accountKey, supplyKey } from '../../../../src/protocols/chain/ledger/entries.ts';
 import {
   admissionRefusal,
@@ -11,8 +14,14 @@ import {
   executeBlock,
   nonceGapMax,
 } from '../../../../src/protocols/chain/ledger/execution.ts';
+import { priceOfGrowth } from '../../../../src/protocols/chain/ledger/state-price.ts';
 import { stateLimits, bytesOf, withChanges } from '../../../../src/protocols/chain/ledger/state-tree.ts';
-import { ActionSchema, transactionId, transactionSize } from '../../../../src/protocols/chain/ledger/transactions.ts';
+import {
+  ActionSchema,
+  transactionId,
+  transactionSize,
+  type Action,
+} from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { viewMax } from '../../../../src/protocols/chain/simplex/votes.ts';
 import { valuesOf } from '../../../../src/testing/schema-arbitrary.ts';
 import { copyOf, digest, doubleVote, stake, TestChain, transfer, unstake, v0, v1, v2, v3 } from './test-chain.ts';
@@ -171,27 +180,67 @@ test('any action that passes its schema is executed or refused in one word', asy
   );
 });
 
+/** Only the size that the tree reports matters here, and hashing megabytes would be slow. */
+function fill(chain: TestChain, bytes: number): void {
+  const state = withChanges(chain.ledger.state, []);
+  chain.ledger = { ...chain.ledger, state: [{ ...state[0], bytes }, ...state.slice(1)] as unknown as typeof state };
+  expect(bytesOf(chain.ledger.state)).toBe(bytes);
+}
+
+const mebibyte = 1024 * 1024;
+
+/** What an action of validator 0 burns in a state of this size. A fee of 1 burns nothing. */
+function burnedBy(action: Action, bytes: number, rules = 3): number {
+  const chain = new TestChain({ ...people, rules });
+  fill(chain, bytes);
+  const draft = new Draft(chain.ledger);
+  expect(applyTransaction(draft, chain.transaction(v0, action))).toBeUndefined();
+  expect(tokensIn([...draft.writes])).toBe(
+    Number(tokensIn([...draft.writes.keys()].map((key) => [key, draft.before(key)]))) - 1,
+  );
+  return Number(draft.need(supplyKey).burned);
+}
+
+test.each<Action>([
+  transfer('carol', 1),
+  { type: 'propose', title: '', changes: [{ parameter: 'minimumFee', value: 2 }] },
+  { type: 'post-job', model: digest('model'), rounds: 1, reward: 1, deadline: 500 },
+])('a $type that adds an entry pays for it beyond 4 MiB, but not under earlier rules', (action) => {
+  const [free, early, late] = [3.9, 5, 6].map((size) => burnedBy(action, Math.round(size * mebibyte)));
+  expect(free).toBe(0);
+  expect(late! / early!).toBeCloseTo(4, 0);
+  expect([1, 2].map((rules) => burnedBy(action, 6 * mebibyte, rules))).toEqual([0, 0]);
+});
+
+test('a payment to an existing account and an unstake pay for no room', () => {
+  expect([transfer('bob', 900_000), unstake(1)].map((action) => burnedBy(action, 6 * mebibyte))).toEqual([0, 0]);
+});
+
+test('filling the state costs all tokens, and a sender who cannot pay adds nothing', () => {
+  expect(priceOfGrowth(4_041_010, 0, stateLimits.entries)).toBe(4_041_010);
+  const chain = new TestChain({ ...people, rules: 3 });
+  fill(chain, 6 * mebibyte);
+  expect(['bob', 'alice'].map((name) => chain.refusal(name, transfer('carol', 1)))).toEqual([
+    'insufficientFunds',
+    undefined,
+  ]);
+});
+
 test('a full state takes no new entry, but tokens still move and stake still leaves', () => {
   const chain = new TestChain({ ...people, epochBlocks: 1, unbondingBlocks: 1 });
   chain.send('alice', stake(100));
   chain.send('alice', transfer('dora', 50));
-  // Only the size that the tree reports matters here, and hashing megabytes would be slow.
-  const fill = (bytes: number): void => {
-    const state = withChanges(chain.ledger.state, []);
-    chain.ledger = { ...chain.ledger, state: [{ ...state[0], bytes }, ...state.slice(1)] as unknown as typeof state };
-    expect(bytesOf(chain.ledger.state)).toBe(bytes);
-  };
-  fill(stateLimits.entries);
+  fill(chain, stateLimits.entries);
   expect(
     [transfer('carol', 1), transfer('bob', 1), unstake(1)].map((action) => chain.refusal('alice', action)),
   ).toEqual(['stateFull', undefined, undefined]);
-  fill(stateLimits.growth);
+  fill(chain, stateLimits.growth);
   expect([transfer('bob', 1), unstake(1)].map((action) => chain.refusal('alice', action))).toEqual([
     undefined,
     'stateFull',
   ]);
   expect(chain.refusal('dora', transfer('bob', 1))).toBeUndefined();
-  fill(stateLimits.elections + 1_000);
+  fill(chain, stateLimits.elections + 1_000);
   expect(buildBlock(chain.ledger, 3, [], [doubleVote(v3, 0)]).block).toMatchObject({
     header: { next: null },
     evidence: [{}],
