@@ -20,7 +20,10 @@ ledger:
   downtimeMissesMax: 15
   proposalDeposit: 5000
   council: { members: [validator-00, validator-01, validator-02], threshold: 2, mayPause: true }
-chain: { mempool: 500 }
+chain:
+  mempool: 500
+  # If this validator starts late, it may sign at once, but only while the chain has no final block.
+  neverVoted: { node: validator-03, height: 0 }
 lightClients:
   # A client asks three validators for their heads, so that one honest answer exposes a fork.
   witnesses: 3

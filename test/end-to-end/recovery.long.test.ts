@@ -121,6 +121,8 @@ it('a validator is restored while the chain runs, and the whole chain after a to
   await network.deploy();
   network.start(...validators);
   await pay(0, 1);
+  // One that has started late skips two views.
+  for (const node of validators) await network.untilStanding(node, 'voting');
   await succeeds('backup', network.folder, '--out', backup, '--unencrypted');
   await pay(1, 10);
   await balanceAt('validator-01', 2);

@@ -217,12 +217,12 @@ const running = {
   [timerEvent('tick')]: transitionOf(handleTick),
 };
 
-function openingContext({ self, config }: StartInput): Opening {
+function openingContext({ self, config, incarnation }: StartInput): Opening {
   const peers = (config['known'] as ByNode<readonly NodeId[]>)['validator']!.filter((node) => node !== self);
   const plan = genesisPlanOf(config);
   const simplex = simplexOptionsOf(config);
   const options = chainOptionsOf(config);
-  return { self, peers, plan, simplex, options, records: {}, hasRun: false };
+  return { self, peers, plan, simplex, options, records: {}, hasRun: false, isRestart: incarnation > 0 };
 }
 
 const noteRecords = act<Context, AnyEvent>(({ event }) => {
@@ -232,8 +232,9 @@ const noteRecords = act<Context, AnyEvent>(({ event }) => {
 });
 
 const open = act<Context, AnyEvent>(({ context }) => {
-  const { self, plan, hasRun } = context as Opening;
-  return { commands: [vault(null, openChain.call({ self, plan, withState: true }), openLog.call({ self, hasRun }))] };
+  const { self, plan, hasRun, isRestart } = context as Opening;
+  const opening = openLog.call({ self, hasRun, ...(isRestart && !hasRun && { isRestart }) });
+  return { commands: [vault(null, openChain.call({ self, plan, withState: true }), opening)] };
 });
 
 const beginRestoring = act<Context, AnyEvent>(({ context, event }) => {

@@ -1,7 +1,7 @@
 /** What a scenario may set under `chain`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
 import { SectionRefused, type SectionDefinition } from '../../authoring/protocols/define.ts';
-import { between, NodeIdSchema } from '../../authoring/protocols/message-definitions.ts';
+import { between, CountSchema, NodeIdSchema } from '../../authoring/protocols/message-definitions.ts';
 import { described, DurationUs, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
@@ -14,6 +14,7 @@ export type ChainOptions = {
   readonly keepBlocks: number;
   readonly mempool: number;
   readonly checkpointFrom: NodeId | null;
+  readonly neverVoted?: { readonly node: NodeId; readonly height: number };
 };
 
 export const chainSection: SectionDefinition = {
@@ -37,6 +38,19 @@ export const chainSection: SectionDefinition = {
       withDefault(Schema.NullOr(NodeIdSchema), null),
       'A validator whose word a node takes for a new checkpoint, once its own is as old as the unbonding period. It stands for a ' +
         'source outside the network, and must be honest.',
+    ),
+    neverVoted: described(
+      Schema.optionalKey(
+        Schema.Struct({
+          node: described(NodeIdSchema, 'The validator.'),
+          height: described(
+            CountSchema,
+            'The height at which the chain stands still. Beyond it, the key has no effect.',
+          ),
+        }),
+      ),
+      'A validator that has never voted, and so may sign at once when it starts with an empty folder. Only a chain ' +
+        'that has no quorum without this validator needs that. If it has voted after all, it may be barred for ever.',
     ),
   }),
   prepare(section, { counts }) {

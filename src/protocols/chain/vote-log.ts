@@ -34,13 +34,14 @@ export type LogEntry = Slot & {
 /**
  * Nothing is signed up to the slot number `floor`, nor while `isSuspended`. `abstainedUntil` is the last slot that the
  * validator may have used before it lost its log. `isRewound` holds from a restore of the whole chain until signing
- * resumes.
+ * resumes. `mayReplaceLostLog` is set if the log began at a start that is not known to be the key's first.
  */
 export type Signer = {
   readonly floor: number;
   readonly isSuspended: boolean;
   readonly abstainedUntil: Slot | null;
   readonly isRewound?: boolean;
+  readonly mayReplaceLostLog?: true;
 };
 
 type Keys = { readonly secret: Uint8Array; readonly key: Uint8Array };
@@ -68,19 +69,22 @@ const entriesIn = (vault: ActContext, copy: OfCopy): LogEntry[] =>
 
 export type OpenedLog = { readonly key: string; readonly signer: Signer; readonly entries: readonly LogEntry[] };
 
-/** Follows `openChain`. A validator that has run before and finds no log has lost it. */
-export const openLog = defineAct(
-  'chain/open-log',
-  (input: OfCopy & { readonly self: NodeId; readonly hasRun: boolean }, vault): OpenedLog => {
-    const secret = secretOf(vault, input.self, 'vote');
-    const key = trustIn(vault, input).scheme.publicKey(secret);
-    vault.put('chain/vote-key', { secret, key }, 'memory');
-    const signer =
-      signerIn(vault, input) ??
-      changeSigner(vault, input, { floor: 0, isSuspended: input.hasRun, abstainedUntil: null });
-    return { key: toHex(key), signer, entries: entriesIn(vault, input) };
-  },
-);
+type LogOpening = OfCopy & { readonly self: NodeId; readonly hasRun: boolean; readonly isRestart?: true };
+
+/**
+ * Follows `openChain`. A validator that has run before and finds no log has lost it. A run knows each node's first
+ * start, but a deployed node loses its count of starts with its folder.
+ */
+export const openLog = defineAct('chain/open-log', (input: LogOpening, vault): OpenedLog => {
+  const secret = secretOf(vault, input.self, 'vote');
+  const key = trustIn(vault, input).scheme.publicKey(secret);
+  vault.put('chain/vote-key', { secret, key }, 'memory');
+  const isInDoubt = !input.hasRun && (input.isRestart === true || vault.primitives.isDeployed === true);
+  const first: Signer = { floor: 0, isSuspended: input.hasRun, abstainedUntil: null };
+  const signer =
+    signerIn(vault, input) ?? changeSigner(vault, input, isInDoubt ? { ...first, mayReplaceLostLog: true } : first);
+  return { key: toHex(key), signer, entries: entriesIn(vault, input) };
+});
 
 export type VotesToSign = OfCopy & {
   readonly ballots: readonly Ballot[];

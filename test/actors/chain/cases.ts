@@ -7,7 +7,7 @@ const quadratic = { model: 'bowl', dimensions: 4, rounds: 2 };
 export const cases: SystemCases = {
   tour: { scenario: 'chain-drill' },
   appliedKeys: {
-    chain: 'statusEvery snapshotEvery keepBlocks mempool checkpointFrom',
+    chain: 'statusEvery snapshotEvery keepBlocks mempool checkpointFrom neverVoted',
     chainTraining: `dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start rate seed

@@ -264,6 +264,53 @@ describe('votes and certificates', () => {
     expect(cluster.of('signing-resumed', 3)).toMatchObject([{ view: expect.toSatisfy((view) => view >= lastView) }]);
   });
 
+  /** Validator 3 starts with an empty folder in view 2, and nothing shows a vote of its own. */
+  function lateAt(peers: readonly number[], sections = {}): Cluster {
+    const cluster = new Cluster(4, sections, 0);
+    cluster.startInDoubt(3);
+    const signatures = [0, 1, 2].map((seat) => cluster.vote(seat, nullify).signature);
+    const signers = bitmapOf(cluster.context(3).tip.set, [0, 1, 2]);
+    cluster.hear(3, node(0), certified({ ballot: nullify, signers, signatures }));
+    const status = { kind: 'ChainStatus', height: 0, epoch: 0, view: 2, asks: false, yours: null };
+    for (let period = 0; period < 5; period += 1) {
+      for (const peer of peers) cluster.hear(3, node(peer), status);
+      cluster.pass(1_000);
+    }
+    return cluster;
+  }
+
+  test.each([
+    { peers: [0, 1, 2], resumed: [{ epoch: 0, view: 3 }] },
+    { peers: [0, 1], resumed: [] },
+  ])('with an empty folder, it signs nothing in a view that the peers $peers are in', ({ peers, resumed }) => {
+    const cluster = lateAt(peers);
+    expect([votesOf(cluster), cluster.of('signing-resumed')]).toEqual([[], resumed]);
+  });
+
+  test.each([
+    [3, ['nullify']],
+    [2, []],
+  ])('if neverVoted names validator %i, the late validator 3 casts %j', (named, votes) => {
+    expect(votesOf(lateAt([0, 1], { chain: { neverVoted: { node: node(named), height: 0 } } }))).toEqual(votes);
+  });
+
+  test.each([
+    { height: 0, suspensions: 1 },
+    { height: 1_000, suspensions: 0 },
+  ])('a late start with neverVoted at height $height has $suspensions suspensions', ({ height, suspensions }) => {
+    const cluster = new Cluster(4, { chain: { neverVoted: { node: node(3), height } } }, 3);
+    cluster.until(() => cluster.height(0) >= 1);
+    cluster.startInDoubt(3);
+    cluster.until(() => cluster.of('vote-cast', 3).length > 0);
+    expect(cluster.of('signing-suspended')).toHaveLength(suspensions);
+  });
+
+  test('a quorum with empty folders begins the chain, although one validator is missing', () => {
+    const cluster = new Cluster(4, {}, 0);
+    for (const index of [0, 1, 2]) cluster.startInDoubt(index);
+    expect(cluster.until(() => cluster.height(0) >= 1).of('signing-suspended')).toEqual([]);
+  });
+
   test('after a restart it repeats its vote, and votes for no other block', () => {
     const cluster = lonely();
     const first = proposal(cluster);

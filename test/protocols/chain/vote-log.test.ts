@@ -6,9 +6,10 @@ import { Vault } from '../../../src/crypto/vault.ts';
 import { blobsForActs } from '../../../src/host/vault-ports.ts';
 import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import type { VaultCall } from '../../../src/kernel/vault.ts';
+import { signaturesOf } from '../../../src/live/node/host/node-vault.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { nullifyBallot, voteKinds, type Ballot } from '../../../src/protocols/chain/simplex/votes.ts';
-import { openLog, resumeAfter, signVotes, voteLogActs } from '../../../src/protocols/chain/vote-log.ts';
+import { openLog, resumeAfter, signVotes, voteLogActs, type OpenedLog } from '../../../src/protocols/chain/vote-log.ts';
 
 function signer(hasRun = false) {
   const ports = {
@@ -72,4 +73,26 @@ test('a lost log signs nothing until it resumes, and then only later views', () 
   expect(signs(nullifyBallot(0, 9))).toBe(false);
   run(resumeAfter.call({ slot: { epoch: 0, view: 5 } }));
   expect([5, 6].map((view) => signs(nullifyBallot(0, view)))).toEqual([false, true]);
+});
+
+test.each([
+  { isDeployed: true, start: {}, isInDoubt: true },
+  { isDeployed: false, start: { isRestart: true as const }, isInDoubt: true },
+  { isDeployed: false, start: {}, isInDoubt: undefined },
+])('a new log may replace a lost one unless a run knows the first start: %j', ({ isDeployed, start, isInDoubt }) => {
+  const secret = new Uint8Array(32);
+  const ports = {
+    primitives: { ...standInPrimitives, isDeployed },
+    signatures: signaturesOf('validator-00', { sign: () => secret, verify: () => false }, secret),
+    blobs: blobsForActs(new BlobStore(sha256Node)),
+    random: () => secret,
+  };
+  const vault = new Vault({ name: 'signer', acts: voteLogActs }, ports);
+  vault.transact((context) => {
+    context.put('chain/self', 'validator-00', 'memory');
+    context.put('chain/trust', { chain: 'c', signatures: 'ed25519', set: null }, 'memory');
+  });
+  const calls = [openLog.call({ self: 'validator-00', hasRun: false, ...start })];
+  const { results } = vault.run({ type: 'vault', ticket: null, calls }) as { results: readonly unknown[] };
+  expect((results[0] as OpenedLog).signer.mayReplaceLostLog).toBe(isInDoubt);
 });

@@ -10,6 +10,7 @@ import { forEachBlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { bytesToSign, type Action, type Transaction } from '../../../src/protocols/chain/ledger/transactions.ts';
 import { ballotBytes, type Ballot, type Vote } from '../../../src/protocols/chain/simplex/votes.ts';
+import { openLog } from '../../../src/protocols/chain/vote-log.ts';
 import { actorHarness, type ActorHarness, type HarnessOptions } from '../../../src/testing/actor-harness.ts';
 
 export type Letter = { from: string; to: string; message: Message; sender: ActorHarness };
@@ -35,6 +36,17 @@ export class Cluster {
   start(index: number, before?: Pick<ActorHarness, 'stored'>): ActorHarness {
     const records = before === undefined ? {} : { chain: before.stored['chain']! };
     this.nodes[index] = actorHarness(validator, { ...this.#options, self: node(index), records });
+    return this.act(index, () => {});
+  }
+
+  /** With an empty folder, at a start that it cannot know to be its first, as in a deployment. */
+  startInDoubt(index: number): ActorHarness {
+    const inDoubt: typeof openLog = {
+      ...openLog,
+      run: (input, vault) => openLog.run({ ...input, isRestart: true }, vault),
+    };
+    const acts = validator.acts!.map((act) => (act.name === openLog.name ? inDoubt : act));
+    this.nodes[index] = actorHarness({ ...validator, acts }, { ...this.#options, self: node(index) });
     return this.act(index, () => {});
   }
 

@@ -8,13 +8,17 @@
  * therefore includes an honest validator that reports v or more. The validator catches up with all those reports, and
  * signs again two views later.
  *
+ * An empty log may be a new one or a lost one, and a deployed validator cannot tell which. So it takes the log as lost,
+ * unless a quorum is still in the chain's first view, its key is not registered, or `chain.neverVoted` names it.
+ *
  * After a rewind all validators are suspended, and the votes after their backups are given up. Each waits for *all*
  * other validators, because any of them may hold the newest final block, and signs from the view after that block.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
+import { entryAt, ownerKey } from '../../../protocols/chain/ledger/entries.ts';
 import type { ChainStatus } from '../../../protocols/chain/messages.ts';
 import { votesOf } from '../../../protocols/chain/simplex/tally.ts';
-import type { SignedBallot } from '../../../protocols/chain/simplex/votes.ts';
+import { totalPower, type Member, type SignedBallot } from '../../../protocols/chain/simplex/votes.ts';
 import { compareVote, resumeAfter, slotNumber, type Signer, type Slot } from '../../../protocols/chain/vote-log.ts';
 import type { Continuation, ValidatorStep } from './step.ts';
 
@@ -46,7 +50,7 @@ export function compareWithLog(step: ValidatorStep, { ballot, signature }: Signe
 
 /**
  * Takes note that the seats `signers` have voted in a slot of the current epoch. If this validator is among them and its
- * log ends earlier, the log is lost or old. A validator that merely starts late finds no such vote, and signs at once.
+ * log ends earlier, the log is lost or old.
  */
 export function noticeVotes(step: ValidatorStep, slot: Slot, signers: readonly number[]): void {
   const { lastLoggedSlot, signer, seat } = step.context;
@@ -87,6 +91,25 @@ const changingSigner: Continuation<null> = {
   },
 };
 
+const firstSlot = slotNumber({ epoch: 0, view: 1 });
+
+/** Whether a quorum has reported slots up to this one. This validator counts unless it is suspended. */
+function hasQuorumUpTo({ context: { profile, signer, sync, quorum }, set }: ValidatorStep, slot: number): boolean {
+  const counts = ({ node }: Member): boolean =>
+    node === profile.self ? !signer.isSuspended : (sync.claims[node]?.slot ?? Infinity) <= slot;
+  return totalPower({ ...set, members: set.members.filter(counts) }) >= quorum;
+}
+
+/** Whether a validator with an empty log may have voted before. It has caught up with a quorum. */
+function mayHaveLostLog(step: ValidatorStep): boolean {
+  const { profile, tip, signer } = step.context;
+  const { neverVoted } = profile.options;
+  if (signer.mayReplaceLostLog !== true) return false;
+  if (neverVoted?.node === profile.self && tip.header.height <= neverVoted.height) return false;
+  if (entryAt(tip.state, ownerKey(profile.key)) === undefined) return false;
+  return !hasQuorumUpTo(step, firstSlot);
+}
+
 /**
  * Ends the greeting once enough validators are reached. Only claims that the validator has reached by certificates
  * count, so a false claim cannot make it wait for ever.
@@ -102,25 +125,23 @@ export function finishGreeting(step: ValidatorStep): void {
   if (context.isGreeted || context.isSigningPaused || !sync.hasListened || sync.isExpired || sync.checkpoint !== null) {
     return;
   }
-  const isReached = (node: NodeId): boolean => {
-    const slot = sync.claims[node]?.slot ?? Infinity;
-    return node === profile.self ? !signer.isSuspended : slot <= slotNumber(context.voter);
-  };
   if (signer.isRewound === true) {
+    const isReached = (node: NodeId): boolean => (sync.claims[node]?.slot ?? Infinity) <= slotNumber(context.voter);
     if (!step.set.members.every(({ node }) => !profile.peers.includes(node) || isReached(node))) return;
     context.isSigningPaused = true;
     return step.ask(changingSigner, null, resumeAfter.call({ slot: { epoch, view: view - 1 } }));
   }
-  if (step.set.members.reduce((sum, { node, power }) => sum + (isReached(node) ? power : 0), 0) < context.quorum) {
-    return;
-  }
+  if (!hasQuorumUpTo(step, slotNumber(context.voter))) return;
   if (signer.isSuspended) {
     context.isSigningPaused = true;
     return step.ask(changingSigner, null, resumeAfter.call({ slot: { epoch, view: view + 1 } }));
   }
-  // With an empty log, it first reads the final blocks that it knows of, because they may hold its own proposals.
   const isLogEmpty = context.lastLoggedSlot === 0 && signer.floor === 0;
-  if (isLogEmpty && context.seat >= 0 && context.voter.final.digest !== context.tip.digest) return;
+  if (isLogEmpty && (context.seat >= 0 || signer.mayReplaceLostLog === true)) {
+    // The final blocks that it knows of may hold the registration of its key, or its own proposals.
+    if (context.voter.final.digest !== context.tip.digest) return;
+    if (mayHaveLostLog(step)) return suspendSigning(step);
+  }
   context.isGreeted = true;
   context.lastLoggedSlot = null;
   context.timedView = 0;

@@ -35,7 +35,10 @@ export type Opening = {
   readonly simplex: SimplexOptions;
   readonly options: ChainOptions;
   readonly records: ValueMap;
+  /** Whether its folder shows an earlier start. */
   readonly hasRun: boolean;
+  /** Whether its host has counted an earlier start. */
+  readonly isRestart: boolean;
 };
 
 /** The record that names the chain of a validator's folder, with the version of its records. */

@@ -59,6 +59,14 @@ async function keyProblems(standing: Standing): Promise<string[]> {
   return [`${node} is in the set under another vote key, and cannot vote: ${advice}`];
 }
 
+/** A suspended validator waits for a quorum of the others, which may never come. */
+function suspensionProblems(standing: Standing): string[] {
+  if (!('status' in standing) || standing.status.standing !== 'suspended') return [];
+  const { node, height } = standing.status;
+  const remedy = `set \`chain.neverVoted: { node: ${node}, height: ${height} }\`, and start it with an empty folder`;
+  return [`${node} waits for a quorum of the other validators. If none can run, and it has never voted, ${remedy}`];
+}
+
 export async function status(call: Call): Promise<Shown> {
   const standings = await Promise.all(validatorsOf(call).map((validator) => standingOf(validator)));
   const answers = standings.flatMap((one) => ('status' in one ? [one.status] : []));
@@ -73,7 +81,7 @@ export async function status(call: Call): Promise<Shown> {
     ];
   });
   const stuck = answers.filter(({ standing }) => standing === 'halted' || standing === 'expired');
-  const warnings = (await Promise.all(standings.map(keyProblems))).flat();
+  const warnings = [...(await Promise.all(standings.map(keyProblems))), ...standings.map(suspensionProblems)].flat();
   for (const words of [...silent, ...conflicts, ...warnings]) call.terminal.words(words);
   const rows = answers.map(({ node, standing, height, digest, epoch, view, leader, mempool }) => [
     node,

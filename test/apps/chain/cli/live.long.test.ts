@@ -101,6 +101,8 @@ it('four deployed validators lose and double nothing, slash no honest one, and t
   const payers = [payer(network, 'alice', 1), payer(network, 'bob', 1_000)];
   const progress = () => Promise.all(payers.map(({ paysMore }) => paysMore()));
   await progress();
+  // One that has started late skips two views.
+  for (const node of founders) await network.untilStanding(node, 'voting');
   await network.kill(first);
   await progress();
   network.start(first);

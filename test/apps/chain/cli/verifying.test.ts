@@ -162,3 +162,9 @@ it('status names a member that runs with another identity, before and after its 
   expect((await replace()).out).toContain('The next election is at block 50.');
   expect((await served.chain('status')).words).toContain('with the new key from the next election, at block 50');
 });
+
+it('status names the key that lets a suspended validator sign', async () => {
+  const served = await ServedLedger.open();
+  served.forgeries['chain.status'] = (status) => ({ ...status, standing: 'suspended' });
+  expect((await served.chain('status')).words).toContain('`chain.neverVoted: { node: validator-00, height: 1 }`');
+});
