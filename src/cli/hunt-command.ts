@@ -138,6 +138,7 @@ function addHuntFlags(hunt: Command): void {
     .addOption(new Option('--quiet', 'no progress on standard error'))
     .option('--verbose', 'print up to 20 failures, what the runs judged and hit, and the coverage of each role')
     .option('--ledger <file>', 'the database of finished runs', 'hunts/ledger.sqlite')
+    .option('--resume', 'reuse the runs of the last hunt, although a trainer, project or package may have changed')
     .option(
       '--again',
       'repeat runs that are already in the ledger, and compare their traces; guided: ignore the corpus',

@@ -68,6 +68,7 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
       '--set',
       '--grid',
       '--ledger',
+      '--resume',
       '--again',
       '--gallery',
       '--world',
@@ -76,8 +77,8 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
   why: [without('--inevitable', ['--moments', '--redraws', '--jobs'])],
   hunt: [
     without('--mutate', ['--mutants', '--equivalent', '--kill-share']),
-    idleBeside('--mutate', ['--minutes', '--ledger', '--again', '--out', '--first', '--verbose']),
-    unless('--search', ['seeds'], ['--ledger', '--verbose']),
+    idleBeside('--mutate', ['--minutes', '--ledger', '--resume', '--again', '--out', '--first', '--verbose']),
+    unless('--search', ['seeds'], ['--ledger', '--resume', '--verbose']),
     {
       flags: ['--take-over-after', '--connect-within'],
       when: 'without --queue',

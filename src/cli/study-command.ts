@@ -33,6 +33,7 @@ export function addStudy(program: Command, surroundings: Surroundings, end: (exi
       ]),
     )
     .option('--ledger <file>', 'the database of finished runs', 'studies/ledger.sqlite')
+    .option('--resume', 'reuse the runs of the last study, although a trainer, project or package may have changed')
     .option('--again', 'repeat runs that are already in the ledger, and compare their traces')
     .option('--gallery <dir>', 'run both grids, and write tables and charts for version control')
     .option('--measures', 'list what a study can measure')

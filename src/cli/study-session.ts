@@ -100,12 +100,13 @@ export class StudySession {
   }
 
   #make(plan: StudyPlan): Promise<Conducted> {
-    const { jobs = availableParallelism(), again = false, quiet = false } = this.#flags;
+    const { jobs = availableParallelism(), again = false, resume = false, quiet = false } = this.#flags;
     return conduct(plan, {
       ledger: this.#ledger,
       jobs,
       dataFolder: this.#dataFolder,
       again,
+      resumes: resume,
       signal: this.#terminal.interrupted,
       onProgress: new StudyProgressWriter(this.#terminal, quiet).show,
       memoryMebibytes: memoryOfOneJob(jobs),

@@ -8,7 +8,7 @@ import { availableParallelism } from 'node:os';
 import { join, relative, resolve, sep } from 'node:path';
 import { memoryOfOneJob } from '../analysis/hunt/job-memory.ts';
 import { planHunt } from '../analysis/hunt/plan.ts';
-import { runSeeds } from '../analysis/hunt/seed-runs.ts';
+import { runSeeds, stampPlan } from '../analysis/hunt/seed-runs.ts';
 import { huntSeeds } from '../analysis/hunt/seeds.ts';
 import { HuntTallier } from '../analysis/hunt/tally.ts';
 import type { HuntPlan } from '../analysis/hunt/work.ts';
@@ -153,7 +153,7 @@ export class Hunts {
     try {
       // One processor is left for the server and the browser.
       const jobs = Math.max(1, availableParallelism() - 1);
-      const { eachEntry } = await runSeeds(hunt.plan, {
+      const { eachEntry } = await runSeeds(stampPlan(hunt.plan, ledger, false), {
         ledger,
         jobs,
         dataFolder: this.#dependencies.dataFolder,

@@ -105,6 +105,7 @@ export interface StudyFlags {
   readonly set: readonly string[];
   readonly grid: 'full' | 'small';
   readonly ledger: string;
+  readonly resume?: boolean;
   readonly again?: boolean;
   readonly gallery?: string;
   readonly measures?: boolean;
@@ -185,6 +186,7 @@ export interface HuntFlags extends QueueFlags {
   readonly jobs?: number;
   readonly set: readonly string[];
   readonly ledger: string;
+  readonly resume?: boolean;
   readonly again?: boolean;
   readonly runSeconds: number;
   readonly out?: string;

@@ -25,7 +25,7 @@ test.each([
   ['--out o --jobs 1 --seeds 1 --set a=1 --grid small --ledger l --again --gallery g', 'study --measures', 'study s'],
   ['--moments 4 --redraws 4 --jobs 1', 'why', 'why --inevitable'],
   ['--mutants 1..2 --equivalent e --kill-share 50%', 'hunt', 'hunt --mutate worker'],
-  ['--minutes 1 --ledger l --again --out o', 'hunt --mutate worker', 'hunt'],
+  ['--minutes 1 --ledger l --resume --again --out o', 'hunt --mutate worker', 'hunt'],
   ['--take-over-after 60s --connect-within 9s', 'hunt', 'hunt --queue pglite:q'],
   ['--top-k 2 --top-p 0.5 --seed 2', 'infer tiny a', 'infer tiny a --temperature 1'],
   ['--backup-age 1h --soak-time 1h --key k', 'ready n', 'ready n --backup b --soak s --release r'],

@@ -22,7 +22,6 @@ import { findAnyAttack } from '../../scenario/faults/attack-ladder.ts';
 import { faultKind } from '../../scenario/faults/fault-kinds.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario, readScenarioText, type Loaded, type LoadRequest } from '../../scenario/load.ts';
-import { digestOutsideInputs } from '../../scenario/outside-inputs.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { openScenario } from '../../scenario/resolve.ts';
@@ -35,6 +34,7 @@ import { findProjectSystem, withDefaults, withProjectDefaults } from '../../scen
 import { nodeAt, plainValue, withoutKey, type SourceNode } from '../../scenario/text/source.ts';
 import { wordsWithoutPaths, youngerKey } from '../../scenario/top-level-keys.ts';
 import { listKnownFailures } from '../results/known-failures.ts';
+import { hasUnknownInputs } from '../results/unknown-inputs.ts';
 import type { SearchSubject } from '../search/types.ts';
 import { plainChange } from '../study/settings.ts';
 import type { BaselineOptions } from './baseline.ts';
@@ -280,7 +280,7 @@ export async function planScenario(
   const keyedRoot = keyed?.kind === 'opened' ? withProjectDefaults(keyed.root, registry) : root;
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
-  const outsideInputs = digestOutsideInputs(scenario, registry, file, data.files);
+  const rolePaths = roleFiles.map(({ path }) => path);
   const knownFailures = listKnownFailures(loaded);
   return {
     kind: 'planned',
@@ -290,11 +290,12 @@ export async function planScenario(
       text: wholeText,
       overrides,
       roleFiles,
-      digest: digestOf(toKeyed(root, registry), registry, roleFiles, { ...digests, ...outsideInputs }),
+      digest: digestOf(toKeyed(root, registry), registry, roleFiles, digests),
       data: digests,
       faultKinds: kindsOf(loaded),
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,
       ...(kind && { isProject: true }),
+      ...(hasUnknownInputs(rolePaths, Object.keys(digests)) && { hasUnknownInputs: true }),
       ...(knownFailures.length > 0 && { knownFailures }),
     },
     keyedRoot: toKeyed(keyedRoot, registry),

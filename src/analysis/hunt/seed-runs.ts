@@ -12,6 +12,7 @@ import { abortShape, isAborted } from '../processes/lost.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import { acceptKnownFailures } from '../results/known-failures.ts';
 import type { Ledger } from '../results/ledger.ts';
+import { chooseStamp } from '../results/unknown-inputs.ts';
 import { HuntControl, type HuntSettings } from './conduct.ts';
 import { makeWork, noId, type WorkMaker, type WorkOptions, type WorkPhase } from './make-work.ts';
 import { isDrawnForRepeat, repeatedSeeds } from './seeds.ts';
@@ -56,6 +57,15 @@ export interface Conducted {
   readonly timeIsUp: boolean;
   /** Calls back with the result of each run, in the order of scenarios and seeds. */
   readonly eachEntry: (take: (scenario: number, entry: LedgerEntry) => void) => void;
+}
+
+/** The plan with the keys under which its runs are stored (results/unknown-inputs.ts). Throws `LedgerRefused`. */
+export function stampPlan(plan: HuntPlan, ledger: Ledger, resumes: boolean): HuntPlan {
+  const unknown = plan.scenarios.filter(({ hasUnknownInputs }) => hasUnknownInputs);
+  const keys = unknown.map(({ digest }) => ({ code: plan.code, scenario: digest }));
+  const stamp = chooseStamp(ledger, keys, resumes);
+  const scenarios = plan.scenarios.map((one) => (one.hasUnknownInputs ? { ...one, digest: stamp(one.digest) } : one));
+  return { ...plan, scenarios };
 }
 
 /** Runs a hunt to its end, the end of its time, or its interruption. Throws `LedgerRefused`. */
@@ -190,7 +200,7 @@ class SeedRuns {
   }
 
   #ended(scenario: number, entry: LedgerEntry): void {
-    // The key of a project covers neither data outside of its folder nor its packages, so an earlier hunt may rightly differ.
+    // The key of a project covers neither its data nor its packages, so an earlier hunt may rightly differ.
     const replaces = this.#plan.scenarios[scenario]!.isProject === true && entry.verdict !== 'lost';
     const standing = this.#options.ledger.record(entry, { replaces });
     if (entry.verdict === 'lost') this.#lost.set(keyText(entry), entry);
@@ -242,6 +252,8 @@ class SeedRuns {
   #eachEntry(take: (scenario: number, entry: LedgerEntry) => void): void {
     for (const scenario of this.#plan.scenarios.keys()) {
       for (const seed of this.#plan.seeds) {
+        // A hunt that repeats runs takes no earlier result, also for the seeds that it has not reached.
+        if (this.#options.again && !this.#made[scenario]!.has(seed)) continue;
         const key = huntKey(this.#plan, scenario, seed);
         // A run lost in an earlier hunt has no result to report.
         const lost = this.#lost.get(keyText(key));

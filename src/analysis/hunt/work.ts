@@ -30,7 +30,7 @@ export interface HuntScenario {
   readonly overrides: readonly string[];
   readonly roleFiles: readonly HuntRoleFile[];
   /**
-   * Digest of the file's values with the overrides, its role files, packages and data: 64 hexadecimal digits. It is the
+   * Digest of the file's values with the overrides, its role files and data: 64 hexadecimal digits. It is the
    * scenario part of a run's key, the same for all seeds, and covers the parameters.
    */
   readonly digest: string;
@@ -45,6 +45,8 @@ export interface HuntScenario {
    * it.
    */
   readonly isProject?: true;
+  /** Set if its runs may depend on more than `digest` covers. A hunt by seeds then stamps that (`stampPlan`). */
+  readonly hasUnknownInputs?: true;
   /** The failures that the hunt counts without failing for them. Absent if there are none. */
   readonly knownFailures?: readonly ListedFailure[];
   /** The overrides that the user gave. It is set only if a baseline run has added further entries to `overrides`. */

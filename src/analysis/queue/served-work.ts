@@ -16,6 +16,7 @@ import { roleFileDigest } from '../../scenario/roles/role-files.ts';
 import { nodeAt, plainValue } from '../../scenario/text/source.ts';
 import { planScenario, type Planned } from '../hunt/plan.ts';
 import type { HuntPlan, HuntScenario } from '../hunt/work.ts';
+import { withoutStamp } from '../results/unknown-inputs.ts';
 import { QueueRefused } from './address.ts';
 import type { QueuedWork } from './batch.ts';
 
@@ -71,10 +72,11 @@ export async function serveWork(work: QueuedWork, seed: number, serving: Serving
   const { scenario } = planned;
   const otherData = Object.keys(work.data).find((name) => scenario.data[name] !== work.data[name]);
   if (otherData !== undefined) return refused(`needs ${otherData} as its sender has it, and the file here differs`);
-  if (scenario.digest !== work.scenario) {
-    return refused('has a different key here than on the sender: compare its packages and data');
+  if (withoutStamp(scenario.digest) !== withoutStamp(work.scenario)) {
+    return refused('has a different key here than on the sender');
   }
-  return { kind: 'served', plan: { code: work.code, scenarios: [scenario], seeds: [] } };
+  const stamped = { ...scenario, digest: work.scenario };
+  return { kind: 'served', plan: { code: work.code, scenarios: [stamped], seeds: [] } };
 }
 
 /** Plans a text that came through a queue, or says why not, as the end of a sentence. */

@@ -65,6 +65,14 @@ export class Ledger {
     }
   }
 
+  /** The greatest `scenario` of a key with this code that begins with these digits. Throws `LedgerRefused`. */
+  findLastScenario(code: string, digits: string): string | undefined {
+    const query = 'SELECT max(scenario) AS last FROM runs WHERE code = ? AND scenario BETWEEN ? AND ?';
+    // The letter g sorts after every hexadecimal digit.
+    const last = this.#orRefuse(() => this.#database.prepare(query).get(code, digits, `${digits}g`))?.['last'];
+    return typeof last === 'string' ? last : undefined;
+  }
+
   /**
    * Records a run and returns the merged entry. Attempts are added to those of an earlier entry, whose measures are
    * kept alongside the new ones. A lost run never replaces a completed one. A trace that differs from the earlier one

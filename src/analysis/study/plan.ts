@@ -17,7 +17,6 @@ import { dataFileNames, readDataFiles, type DataFiles } from '../../scenario/dat
 import { codeId, runId, scenarioId } from '../../scenario/identity.ts';
 import { loadScenario, type Loaded, type LoadRequest } from '../../scenario/load.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
-import { digestOutsideInputs } from '../../scenario/outside-inputs.ts';
 import { problemText, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { isLiveWorld, type ResolvedScenario } from '../../scenario/resolved.ts';
@@ -27,6 +26,7 @@ import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
 import { nodeAt, placeOf } from '../../scenario/text/source.ts';
 import { warningText } from '../../scenario/warnings.ts';
 import type { RunKey } from '../results/entry.ts';
+import { hasUnknownInputs } from '../results/unknown-inputs.ts';
 import { chooseCurves, type TracedMeasure } from './chosen-curves.ts';
 import { cellText, cellsOf, type Axis, type Cell } from './grid.ts';
 import { countMeasure } from './measures/counts.ts';
@@ -43,6 +43,8 @@ export interface PlannedRun {
   readonly seed: number;
   readonly scenario: ResolvedScenario;
   readonly key: RunKey;
+  /** Whether the run may depend on more than its key covers. It is then stored under a stamped key. */
+  readonly hasUnknownInputs: boolean;
   readonly id: string;
   /** Everything that makes its scenario from the scenario file, the seed included. */
   readonly changes: readonly Change[];
@@ -117,8 +119,6 @@ class Planner {
   readonly #notes = new Map<string, Set<Cell>>();
   /** For each cell, its keys and those of them that have no effect. */
   readonly #keys = new Map<Cell, Pick<Extract<Loaded, { kind: 'loaded' }>, 'root' | 'idleKeys'>>();
-  /** By role files and program, so that their packages and folders are read once. */
-  readonly #outsideInputs = new Map<string, ValueMap>();
   readonly #data = new Map<string, { readonly data: DataFiles; readonly digests: ValueMap }>();
   readonly #runs: PlannedRun[] = [];
   readonly #trainingSeeds = new Map<Cell, readonly TrainingSeed[]>();
@@ -268,7 +268,7 @@ class Planner {
     const dateOverrides = listDateOverrides(loaded.scenario, loaded.registry, data.files);
     for (const override of dateOverrides) this.#dateOverrides.add(override);
     this.#runs.push({
-      ...this.#named(cell, seed, { scenario, registry: loaded.registry }, data.files, digests),
+      ...this.#named(cell, seed, scenario, digests),
       changes: [...changes, ...switches],
     });
   }
@@ -301,24 +301,16 @@ class Planner {
     return read;
   }
 
-  #named(
-    cell: Cell,
-    seed: number,
-    { scenario, registry }: Pick<LoadedScenario, 'scenario' | 'registry'>,
-    files: ReadonlyMap<string, Uint8Array>,
-    digests: ValueMap,
-  ): Omit<PlannedRun, 'changes'> {
+  #named(cell: Cell, seed: number, scenario: ResolvedScenario, digests: ValueMap): Omit<PlannedRun, 'changes'> {
     const roleFiles = this.#roleFiles(scenario);
-    const outsideInputs = this.#outsideInputs.getOrInsertComputed(
-      JSON.stringify([roleFiles, programKey(scenario, registry)]),
-      () => digestOutsideInputs(scenario, registry, this.#scenarioFile, files),
-    );
-    const key: RunKey = {
-      code: codeId(),
-      scenario: scenarioId(scenario, roleFiles, { ...digests, ...outsideInputs }),
+    return {
+      cell,
       seed,
+      scenario,
+      key: { code: codeId(), scenario: scenarioId(scenario, roleFiles, digests), seed },
+      hasUnknownInputs: hasUnknownInputs(roleFiles, Object.keys(digests)),
+      id: runId(scenario, roleFiles, digests),
     };
-    return { cell, seed, scenario, key, id: runId(scenario, roleFiles, digests) };
   }
 
   #roleFiles({ roles }: ResolvedScenario): string[] {

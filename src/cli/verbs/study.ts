@@ -9,6 +9,7 @@
 import { join } from 'node:path';
 import { isAborted } from '../../analysis/processes/lost.ts';
 import { Ledger } from '../../analysis/results/ledger.ts';
+import { describeResuming } from '../../analysis/results/unknown-inputs.ts';
 import { isFailure } from '../../analysis/study/conduct.ts';
 import { studyMeasures } from '../../analysis/study/measures/registry.ts';
 import type { StudyPlan } from '../../analysis/study/plan.ts';
@@ -148,9 +149,8 @@ function endStudy(ended: Ended, terminal: Terminal): number {
       return exitCodes.invalid;
     case 'interrupted': {
       const { plan, done, wallSeconds } = ended;
-      terminal.words(
-        `Interrupted: ${done} of ${plan.runs.length} runs are in the ledger, and the same command continues from there.`,
-      );
+      const resuming = describeResuming(done > 0 && plan.runs.some(({ hasUnknownInputs }) => hasUnknownInputs));
+      terminal.words(`Interrupted: ${done} of ${plan.runs.length} runs are in the ledger, and ${resuming}.`);
       terminal.result(lastLine(plan.name, plan.cells.length, done, 0, wallSeconds));
       return exitCodes.interrupted;
     }

@@ -19,7 +19,7 @@ const toolFolders: ReadonlySet<string> = new Set(['.git', 'node_modules', '__pyc
 const toolMarks = ['pyvenv.cfg', 'conda-meta', 'scenario.resolved.yaml', 'ledger.sqlite'];
 
 /** Whether a folder belongs to a tool, or is a Python environment or output of Orrery. */
-export const isToolFolder = (path: string): boolean =>
+const isToolFolder = (path: string): boolean =>
   toolFolders.has(basename(path)) || toolMarks.some((mark) => fs.existsSync(join(path, mark)));
 
 /** Data beyond these sizes are linked, because a trainer only reads them, and a copy would take long. */

@@ -50,8 +50,6 @@ export interface Program {
   /** A digest of the command, the program's files and its first reply; empty if no answer is kept. */
   readonly digest: string;
   readonly opening?: { readonly reply: ProgramReply; readonly output: string };
-  /** The program's own digest of its packages, and of the data that it reads itself. */
-  readonly outsideInputs?: string;
   /** The answers of the stored run that is repeated. */
   readonly stored?: AnswersInFolder;
   /** The scenario that named it, of which a run may be a variant. */
@@ -255,9 +253,10 @@ export async function openProgram(
           signal,
         );
     const { body } = parts.opening.reply;
-    // Only hunts and studies get this digest, and their runs must have the ids of single runs.
-    const { outsideInputs, ...stated } = parts.opening.reply.head;
-    const head: ProgramReply['head'] = { ...stated, ...(name !== undefined && { programName: name }) };
+    const head: ProgramReply['head'] = {
+      ...parts.opening.reply.head,
+      ...(name !== undefined && { programName: name }),
+    };
     secrets?.learnFromSettings(head['config']);
     const line = headLine(head);
     const bytes = allocateBlob(line.length + body.length);
@@ -273,7 +272,6 @@ export async function openProgram(
       isHunt,
       openedFor: scenario,
       digest,
-      ...(typeof outsideInputs === 'string' && { outsideInputs }),
       ...(name !== undefined && { name }),
     });
     files.set(name === undefined ? programFileName : furtherProgramFile(name), bytes);

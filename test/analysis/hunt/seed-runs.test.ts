@@ -95,6 +95,16 @@ test.each([
   expect((await hunt(circumstances)).runs).toBe(runs);
 });
 
+test('a hunt that repeats runs reports no earlier result of a seed that it has not reached', async () => {
+  const outcome = await hunt({
+    stored: { a1: {}, a2: {} },
+    results: { a1: failed },
+    again: true,
+    stopsAtFailure: true,
+  });
+  expect(outcome.reported).toEqual(['a1 fail']);
+});
+
 test('scenarios take turns of 64 seeds', async () => {
   const seeds = Array.from({ length: 65 }, (_, place) => place + 1);
   const { runs } = await hunt({ seeds, scenarios: { a: {}, b: {} } });

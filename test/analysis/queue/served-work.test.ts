@@ -6,6 +6,7 @@ import { planScenario } from '../../../src/analysis/hunt/plan.ts';
 import type { HuntScenario } from '../../../src/analysis/hunt/work.ts';
 import type { QueuedWork } from '../../../src/analysis/queue/batch.ts';
 import { queuedWork, serveWork } from '../../../src/analysis/queue/served-work.ts';
+import { withoutStamp } from '../../../src/analysis/results/unknown-inputs.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { code, folder, serving } from './queue-parts.ts';
 
@@ -35,6 +36,12 @@ describe('work', () => {
     });
   });
 
+  it('keeps the stamp of its sender, so that no result of an earlier hunt is found under its key', async () => {
+    const digest = withoutStamp(sent.scenario).padEnd(64, '1');
+    const served = await serveWork({ ...sent, scenario: digest }, 9, serving);
+    expect(served).toMatchObject({ plan: { scenarios: [{ digest }] } });
+  });
+
   it('travels by its text: the file itself may be another one, or missing', async () => {
     expect(await whyNot({ ...sent, file: 'examples/ring/not-there.yaml' })).toBe('served');
   });
@@ -52,9 +59,7 @@ describe('work', () => {
     const differs = /^needs the role file \S+ as its sender has it, and the file here differs$/u;
     expect(await whyNot({ ...sent, roleFiles: otherRole })).toMatch(differs);
     expect(await whyNot({ ...sent, roleFiles: [] })).toMatch(/^names the role file \S+ without its digest$/u);
-    expect(await whyNot({ ...sent, overrides: [] })).toBe(
-      'has a different key here than on the sender: compare its packages and data',
-    );
+    expect(await whyNot({ ...sent, overrides: [] })).toBe('has a different key here than on the sender');
     const otherData = await whyNot({ ...sent, data: { 'a-file.gz': '0'.repeat(64) } });
     expect(otherData).toBe('needs a-file.gz as its sender has it, and the file here differs');
     expect(await whyNot({ ...sent, text: 'nodes: [' })).toMatch(/^cannot be read: /u);

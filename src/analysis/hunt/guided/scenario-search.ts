@@ -4,6 +4,7 @@
  * Finds and corpora are written as they arrive. The finds of earlier searches are run first, so that a hunt is not
  * clean while one of them fails.
  */
+import { randomUUID } from 'node:crypto';
 import { limits } from '../../../kernel/limits.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { codeId } from '../../../scenario/identity.ts';
@@ -249,7 +250,9 @@ class ScenarioSearch implements SharedSearch {
     const runs = index < this.#localLanes ? Math.ceil((runsMax - index) / this.#localLanes) : runsMax;
     const corpora = again ? [] : this.#folder.readCorpora(this.#lanesResumedBy(lane));
     if (corpora.length > 0) this.#resuming.add(lane);
-    const version = `${codeId()} ${this.planned.scenario.digest}`;
+    const { digest, hasUnknownInputs } = this.planned.scenario;
+    // Unknown inputs may have changed, so the runs of a corpus are made again, as they are after a change of a role.
+    const version = `${codeId()} ${hasUnknownInputs ? randomUUID() : digest}`;
     const lanes = Math.max(1, this.#localLanes) * slice.count;
     return { seed, lane, lanes, version, runsMax: runs === Infinity ? null : runs, corpora };
   }

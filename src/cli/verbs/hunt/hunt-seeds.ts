@@ -3,12 +3,13 @@ import { dirname, resolve } from 'node:path';
 import { memoryOfOneJob } from '../../../analysis/hunt/job-memory.ts';
 import type { WorkMaker } from '../../../analysis/hunt/make-work.ts';
 import { rolesOfPlan } from '../../../analysis/hunt/roles.ts';
-import { runSeeds, type Conducted, type HuntProgress } from '../../../analysis/hunt/seed-runs.ts';
+import { runSeeds, stampPlan, type Conducted, type HuntProgress } from '../../../analysis/hunt/seed-runs.ts';
 import { huntSeeds, huntSeedsText } from '../../../analysis/hunt/seeds.ts';
 import { sliceOf } from '../../../analysis/hunt/slice.ts';
 import { HuntTallier } from '../../../analysis/hunt/tally.ts';
 import { huntKey, type HuntPlan } from '../../../analysis/hunt/work.ts';
 import { Ledger } from '../../../analysis/results/ledger.ts';
+import { describeResuming } from '../../../analysis/results/unknown-inputs.ts';
 import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { IntentTally } from '../../../host/intent.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
@@ -50,7 +51,7 @@ export function createHunt(flags: HuntFlags, terminal: Terminal): HuntKind {
 }
 
 async function conduct(session: HuntSession, flags: HuntFlags, terminal: Terminal): Promise<HuntReport> {
-  const { plan, settings, systems, queue, tell, progressLines } = session;
+  const { settings, systems, queue, tell, progressLines } = session;
   // The default of 1,000 seeds may take long, so the user should learn this before the runs.
   for (const { scenario, subject } of session.planned) {
     const offer = offerFaults(scenario, subject.root);
@@ -62,6 +63,7 @@ async function conduct(session: HuntSession, flags: HuntFlags, terminal: Termina
   const fromMs = terminal.nowMs();
   const ledger = await Ledger.open(flags.ledger);
   try {
+    const plan = stampPlan(session.plan, ledger, flags.resume === true || settings.again);
     const conducted = await runSeeds(plan, {
       ...settings,
       ...(queue && { makeWork: await createQueuedWorkMaker(queue) }),
@@ -195,7 +197,8 @@ const pasteLines: PasteLines = ({ file, overrides, namesSeed }, seed) => {
 function earlyEndMessages({ interrupted, timeIsUp, plan, tallies }: HuntResults): string[] {
   const runs = tallies.reduce((sum, tally) => sum + tally.runs, 0);
   const all = plan.seeds.length * plan.scenarios.length;
-  const rest = `${runs} of ${all} runs are in the ledger, and the same command continues from there.`;
+  const isStamped = runs > 0 && plan.scenarios.some(({ hasUnknownInputs }) => hasUnknownInputs);
+  const rest = `${runs} of ${all} runs are in the ledger, and ${describeResuming(isStamped)}.`;
   if (interrupted) return [`Interrupted: ${rest}`];
   return timeIsUp && runs < all ? [`Time is up: ${rest}`] : [];
 }
