@@ -280,12 +280,13 @@ boundaries:
           test/compute/flower/flower.test.ts: ["the adapter agrees with Flower's strategies, and names what has no effect"]
       - id: job-runs-code
         category: elevation of privilege
-        threat: An archive writes outside its folder, or a run folder from elsewhere starts a command.
-        control: Archives with climbing paths, links or setuid bits are refused. The command of a stored run starts only with permission, or for a Flower run that this user made on this machine.
+        threat: An archive writes outside its folder, or a run folder from elsewhere starts a command or executes its code.
+        control: Archives with climbing paths, links or setuid bits are refused. The command of a stored run starts only with permission, or for a Flower run that this user made on this machine. Its role files and programs need permission too, unless the run was made here or they lie in the working folder.
         remaining: A scenario that you run yourself may name any code.
         tests:
           test/protocols/peers/bundles/bundles.test.ts: ['refuses with %s (%#)']
           test/compute/trainers.long.test.ts: ['a run folder with missing or damaged answers says so, and does not start its command']
+          test/scenario/foreign-code.test.ts: ['no command executes the code of a foreign run without permission']
           test/scenario/projects.test.ts: ['a run is foreign once it is copied or edited, or names another folder']
       - id: job-bundle-runs
         category: elevation of privilege
@@ -300,7 +301,7 @@ boundaries:
         category: elevation of privilege
         threat: A Node program under test, or one of its packages, reaches the files or the network of the machine.
         control: Files and sockets are simulated, and threads, child processes and native addons are refused.
-        remaining: That stops accidents, and is no sandbox. The program runs in Orrery's process, also from the bundle of a run folder.
+        remaining: That stops accidents, and is no sandbox. The program runs in Orrery's process, also from the bundle of a run folder that you trust.
         tests:
           test/programs/process/leaks.long.test.ts: ['calling every function of every module touches no real file or socket, and leaves no timer']
 

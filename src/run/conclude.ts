@@ -15,6 +15,7 @@ import { runId } from '../scenario/identity.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { isLiveWorld, type ResolvedScenario } from '../scenario/resolved.ts';
 import { roleFilesOf } from '../scenario/roles/role-files.ts';
+import { rememberOwnRun } from '../scenario/subprocesses/own-runs.ts';
 import { programOf, repeatablePoolOf } from '../scenario/subprocesses/programs.ts';
 import { expectationResults } from './expectation-results.ts';
 import { RunFolder } from './folder.ts';
@@ -86,7 +87,7 @@ export async function concludeRun(
     reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
     outputNotes = [...outputNotes, ...(await compressIfDue(folder, verdict))];
     const settled = folder.settle();
-    await rememberIfOwn(settled.path, options);
+    rememberIfOwn(settled.path, options);
     if (options.shownFolder === undefined) {
       const showPath = (path: string): string =>
         path === folder.path ? options.folder! : join(dirname(options.folder!), basename(path));
@@ -158,11 +159,10 @@ function maskExecution(execution: FinishedRun): FinishedRun {
 }
 
 /** A run that took answers from another folder is no more the user's own than that folder. */
-async function rememberIfOwn(folder: string, { files }: RunOptions): Promise<void> {
+function rememberIfOwn(folder: string, { files }: RunOptions): void {
   const pool = repeatablePoolOf(files);
   if (pool === undefined || programOf(files)?.isForeign === true) return;
 
-  const { rememberOwnRun } = await import('../scenario/subprocesses/own-runs.ts');
   rememberOwnRun(join(folder, runFiles.scenario), pool.folder);
 }
 

@@ -2,7 +2,7 @@
  * Puts into the folder of a run what its replay needs: the scenario, its own roles, the user's data, and a recording.
  */
 import { existsSync } from 'node:fs';
-import { dirname, isAbsolute, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { consentDateFileName } from '../kernel/consent-date.ts';
 import { limits } from '../kernel/limits.ts';
 import { isProgramFile } from '../kernel/user-code/programs.ts';
@@ -17,6 +17,7 @@ import { copiesOfPrograms } from '../scenario/programs/stored-programs.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { copiesOfRoles } from '../scenario/roles/stored-roles.ts';
+import { rememberOwnRun } from '../scenario/subprocesses/own-runs.ts';
 import { openingKeyOf, programOf } from '../scenario/subprocesses/programs.ts';
 import { toYaml } from '../scenario/write.ts';
 import { recordingName } from '../simulator/playback/recording.ts';
@@ -88,7 +89,7 @@ export function keepInputs(
   const seen = withRolesSeenFrom(scenario, scenarioFile, folder.path, files);
   const recording = scenario.recording === undefined ? undefined : files.get(recordingName);
   if (recording !== undefined) folder.writeRecording(recording);
-  const writeScenario = (laterPaths: Readonly<Record<string, string>>): void =>
+  const writeScenario = (laterPaths: Readonly<Record<string, string>>): void => {
     folder.writeScenario(
       toYaml(
         {
@@ -102,6 +103,8 @@ export function keepInputs(
         registry,
       ),
     );
+    if (roleFiles.length > 0) rememberOwnRun(join(folder.writtenPath, runFiles.scenario));
+  };
   writeScenario({});
 
   return (reads) => {

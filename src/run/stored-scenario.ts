@@ -7,6 +7,7 @@ import { loadScenario } from '../scenario/load.ts';
 import { problemText } from '../scenario/problems.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { refuseForeignCode } from '../scenario/roles/foreign-code.ts';
 import type { OpenRun } from './folder/open.ts';
 import { runFiles } from './folder/place.ts';
 import type { RunOptions } from './result.ts';
@@ -33,7 +34,7 @@ export async function loadAgain(
   dataFolder: string | undefined,
 ): Promise<StoredScenario> {
   const file = join(path, runFiles.scenario);
-  const loaded = await loadScenario({ file, overrides: [], systems });
+  const loaded = await loadScenario({ file, overrides: [], systems, ...refuseForeignCode(file) });
   if (loaded.kind === 'refused') throw new FolderRefused(loaded.problems.map(problemText).join('\n'), file);
   const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, dataFolder);
   if (data.kind === 'refused') throw new FolderRefused(data.problems.map(problemText).join('\n'), file);

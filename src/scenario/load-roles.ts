@@ -27,6 +27,21 @@ type RolesLoaded = { readonly kind: 'loaded'; readonly roles: readonly RoleDefin
 /** Loaded only for a scenario with a file of properties, or with a property over states. */
 export const propertyCode = () => import('./properties/property-files.ts');
 
+/** The role of a file or program, or what is wrong with it, as the end of a sentence. */
+async function importUnlessRefused(
+  written: string,
+  name: string,
+  { file, refuseCode }: LoadRequest,
+  modules?: ReadonlyMap<string, OwnModule>,
+): Promise<RoleDefinition | string> {
+  const path = resolve(dirname(file), written);
+  if (!isProgramPath(path)) return refuseCode?.(path) ?? importRole(path, name, modules);
+
+  // Reading a program does not start it, and shows whether its stored bundle is that of the project.
+  const role = await importRole(path, name, modules);
+  return typeof role === 'string' ? role : (refuseCode?.(path) ?? role);
+}
+
 /**
  * Imports the files under `roles`, except for the roles in `given`. Their shape is checked here, and their meaning by
  * the registry.
@@ -57,7 +72,7 @@ export async function loadRoles(
     if (wrong !== undefined) {
       return { kind: 'refused', problems: [{ ...placeOf(root, ['roles', name, 'properties']), message: wrong }] };
     }
-    const imported = await importRole(resolve(dirname(request.file), pathOfRole(words!)), name, modules);
+    const imported = await importUnlessRefused(pathOfRole(words!), name, request, modules);
     if (typeof imported === 'string') return refused(place.at, place.path, `${file} ${imported}`);
     if (imported.name !== name) {
       return refused(place.at, place.path, `${file} defines the role "${imported.name}", not "${name}"`);
@@ -68,13 +83,13 @@ export async function loadRoles(
 }
 
 /** Imports the roles that upgrades name. */
-export async function loadVersions(root: SourceNode, { file, refuseModule }: LoadRequest): Promise<RolesLoaded> {
+export async function loadVersions(root: SourceNode, request: LoadRequest): Promise<RolesLoaded> {
   const roles: RoleDefinition[] = [];
   for (const { title, path, keys } of versionFilesIn(root)) {
     const place = placeOf(root, keys);
-    const refusal = refuseModule?.(path);
+    const refusal = request.refuseModule?.(path);
     if (refusal !== undefined) return refused(place.at, place.path, refusal);
-    const imported = await importRole(resolve(dirname(file), path), title);
+    const imported = await importUnlessRefused(path, title, request);
     if (typeof imported === 'string') return refused(place.at, place.path, `${fileOfRole(path)} ${imported}`);
     roles.push(imported);
   }
@@ -88,7 +103,7 @@ export async function loadModules(
   scenario: ResolvedScenario,
   registry: Registry,
   root: SourceNode,
-  { file, refuseModule }: LoadRequest,
+  { file, refuseModule, refuseCode }: LoadRequest,
 ): Promise<Refused | undefined> {
   const refusedAt = (name: string, message: string): Refused => ({
     kind: 'refused',
@@ -97,6 +112,8 @@ export async function loadModules(
   for (const [name, written] of Object.entries(scenario.roles)) {
     const refusal = isModulePath(name) ? refuseModule?.(written) : undefined;
     if (refusal !== undefined) return refusedAt(name, refusal);
+    const wrong = isProgramPath(written) ? undefined : refuseCode?.(resolve(dirname(file), written));
+    if (wrong !== undefined) return refusedAt(name, `${written} ${wrong}`);
   }
   const failed = await importModules(ownRolesOf(scenario, file), registry.modules);
   if (failed !== undefined) return refusedAt(failed.name, `${scenario.roles[failed.name]} ${failed.wrong}`);

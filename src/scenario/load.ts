@@ -55,6 +55,11 @@ export interface LoadRequest extends BeginningRequest {
   readonly orExpects?: string;
   /** For a text from another machine: returns why a module that it names must not be imported. */
   readonly refuseModule?: ((written: string) => string | undefined) | undefined;
+  /**
+   * Returns why the role file, module or program at an absolute path must not be executed, as the end of a sentence. It
+   * is asked before a file is imported, and after a program was read.
+   */
+  readonly refuseCode?: (path: string) => string | undefined;
   /** Called with the file's syntax tree before any of the scenario's code is imported. */
   readonly approveCode?: (root: SourceNode) => Promise<CodeVerdict>;
 }

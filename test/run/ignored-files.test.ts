@@ -6,6 +6,7 @@ import { orrery, verdictLineOf } from '../end-to-end/orrery-process.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { folderWith } from '../support/programs/programs.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { trustRuns } from '../support/trust-runs.ts';
 import { filesWith } from '../support/values/secret-search.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
@@ -33,6 +34,7 @@ async function run(folder: string, command = orreryHere) {
 }
 
 function copyRun(folder: string): string {
+  trustRuns();
   const elsewhere = temporaryFolder();
   cpSync(join(folder, 'run'), join(elsewhere, 'run'), { recursive: true });
   return elsewhere;
@@ -147,5 +149,7 @@ test('a role keeps the ignored files that it has imported or read', async () => 
   });
   const { line, named, stderr } = await run(folder, orrery);
   expect([line['verdict'], named], stderr).toEqual(['pass', 'local/a.js, local/a.txt']);
-  expect((await orrery(['replay', 'run'], { folder: copyRun(folder) })).stderr).toContain('The replay agreed');
+  expect(
+    (await orrery(['replay', 'run'], { folder: copyRun(folder), environment: { ORRERY_TRUST_RUN: '1' } })).stderr,
+  ).toContain('The replay agreed');
 });

@@ -18,6 +18,7 @@ import { namesSources } from '../../scenario/project-name.ts';
 import { kindOfPhrase } from '../../scenario/properties/expectations.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { refuseForeignCode } from '../../scenario/roles/foreign-code.ts';
 import type { OpenOptions } from '../../scenario/subprocesses/programs.ts';
 import type { WhyRequest } from './explain.ts';
 
@@ -111,7 +112,13 @@ async function load(
   stored?: Subject['stored'],
 ): Promise<FoundSubject> {
   const { seed, overrides, systems, dataFolder } = request;
-  const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
+  const loaded = await loadScenario({
+    file,
+    overrides,
+    systems,
+    ...(seed !== undefined && { seed }),
+    ...refuseForeignCode(file),
+  });
   if (loaded.kind === 'refused') return refuse(...loaded.problems.map(problemText));
   const { scenario, registry, notes } = loaded;
   if (scenario.world !== 'sim') {

@@ -21,6 +21,7 @@ import { problemText } from '../../scenario/problems.ts';
 import { namesSources } from '../../scenario/project-name.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { refuseForeignCode } from '../../scenario/roles/foreign-code.ts';
 import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
 
 export interface FailingRunRequest {
@@ -93,7 +94,13 @@ async function openFile(
   { seed, overrides, systems, dataFolder }: FailingRunRequest,
   folder: { path: string; verdict: VerdictFile } | null,
 ): Promise<RunToShrink> {
-  const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
+  const loaded = await loadScenario({
+    file,
+    overrides,
+    systems,
+    ...(seed !== undefined && { seed }),
+    ...refuseForeignCode(file),
+  });
   if (loaded.kind === 'refused') return refuse(...loaded.problems.map(problemText));
   const { scenario, registry, place } = loaded;
   if (scenario.world !== 'sim') {

@@ -19,6 +19,7 @@ interface ImportRequest {
   readonly file: string;
   readonly givenRoles?: readonly RoleDefinition[];
   readonly refuseModule?: ((written: string) => string | undefined) | undefined;
+  readonly refuseCode?: (path: string) => string | undefined;
 }
 
 type ExtendedRegistry =
@@ -29,7 +30,7 @@ type ExtendedRegistry =
 export async function importProperties(
   name: string,
   root: SourceNode,
-  { file, refuseModule }: ImportRequest,
+  { file, refuseModule, refuseCode }: ImportRequest,
   modules: Map<string, OwnModule>,
 ): Promise<string | undefined> {
   // The scenario of a stored run says under `roles` where its copy lies.
@@ -38,8 +39,9 @@ export async function importProperties(
   const refusal = refuseModule?.(written);
   if (refusal !== undefined) return refusal;
 
-  const failed = await importModules([{ name, path: resolve(dirname(file), written) }], modules);
-  if (failed !== undefined) return `${written} ${failed.wrong}`;
+  const path = resolve(dirname(file), written);
+  const wrong = refuseCode?.(path) ?? (await importModules([{ name, path }], modules))?.wrong;
+  if (wrong !== undefined) return `${written} ${wrong}`;
   if (propertiesIn(modules.get(name)).length > 0) return undefined;
   return `${written} exports no expectation: write \`export const NAME = always('…', { on: { KIND: … } })\``;
 }

@@ -1,5 +1,5 @@
 /**
- * Remembers the run folders whose program this user has started, so that `shrink` and `why` may start it again.
+ * Remembers the run folders whose code this user has executed, so that `replay`, `why` and the like may do so again.
  *
  * Nothing inside a folder can show that, since its sender chooses all of it. The list is in the user's cache. It names a
  * run's scenario file by its content, its inode and its time of change, so a copied, unpacked or edited one is foreign.
@@ -18,16 +18,17 @@ function findList(): string | undefined {
   return data && join(dirname(data), 'own-runs');
 }
 
-function markOf(scenarioFile: string, programFolder: string): string {
+function markOf(scenarioFile: string, programFolder: string | undefined): string {
   const { ino, ctimeNs } = statSync(scenarioFile, { bigint: true });
-  return hash(
-    'sha256',
-    JSON.stringify([`${ino} ${ctimeNs}`, realpathSync(programFolder), readFileSync(scenarioFile, 'utf8')]),
-  );
+  const folder = programFolder === undefined ? null : realpathSync(programFolder);
+  return hash('sha256', JSON.stringify([`${ino} ${ctimeNs}`, folder, readFileSync(scenarioFile, 'utf8')]));
 }
 
-/** Adds a run to the list. `programFolder` is the absolute path in which its command ran. */
-export function rememberOwnRun(scenarioFile: string, programFolder: string): void {
+/**
+ * Adds a run to the list. `programFolder` is the absolute path in which its command ran. Without it, the entry stands
+ * for the run's role files and Node programs, and allows no command.
+ */
+export function rememberOwnRun(scenarioFile: string, programFolder?: string): void {
   const list = findList();
   if (list === undefined) return;
 
@@ -42,7 +43,7 @@ export function rememberOwnRun(scenarioFile: string, programFolder: string): voi
 }
 
 /** Whether `rememberOwnRun` was given this very file and folder. */
-export function isOwnRun(scenarioFile: string, programFolder: string): boolean {
+export function isOwnRun(scenarioFile: string, programFolder?: string): boolean {
   const list = findList();
   try {
     return list !== undefined && readFileSync(list, 'utf8').includes(markOf(scenarioFile, programFolder));

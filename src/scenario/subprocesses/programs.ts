@@ -38,6 +38,7 @@ import { digestOfFile } from '../prepare.ts';
 import type { KeyPath, Problem } from '../problems.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
+import { isOwnRun } from './own-runs.ts';
 import { digestOfSites, programSitesOf, type DeployedAs } from './program-sites.ts';
 
 type Files = ReadonlyMap<string, Uint8Array>;
@@ -244,7 +245,7 @@ export async function openProgram(
     const isStored = !fresh && isStoredScenario(file);
     const findSites = (): ProgramSites | undefined => programSitesOf(definition, scenario, folder, deployed);
     const parts = isStored
-      ? await fromRunFolder({ ...definition, isHunt, openingKey: openingKeyOf(name) }, folder, file, findSites)
+      ? fromRunFolder({ ...definition, isHunt, openingKey: openingKeyOf(name) }, folder, file, findSites)
       : await started(
           { ...definition, isHunt, isLive: deployed.node !== undefined },
           folder,
@@ -389,12 +390,12 @@ async function started(
   return { pool, opening: { reply: { head, body: answer.body }, output } };
 }
 
-async function fromRunFolder(
+function fromRunFolder(
   definition: ProgramDefinition & { readonly isHunt: boolean; readonly openingKey: string },
   folder: string,
   file: string,
   findSites: () => ProgramSites | undefined,
-): Promise<Parts> {
+): Parts {
   const { key, command } = definition;
   const stored = new AnswersInFolder(dirname(file));
   const reply = stored.get(definition.openingKey);
@@ -404,7 +405,7 @@ async function fromRunFolder(
       [key],
     );
   }
-  const isOwn = definition.isRepeatable === true && (await import('./own-runs.ts')).isOwnRun(file, folder);
+  const isOwn = definition.isRepeatable === true && isOwnRun(file, folder);
   const parts = { stored, opening: { reply, output: '' }, isForeign: !isOwn };
   const before = Object.entries(reply.head['files'] ?? {});
   const advice = before.every(([name]) => existsSync(resolve(folder, name))) ? '' : adviseOnMove(key);

@@ -11,6 +11,7 @@ import { capturePrinted } from '../../support/printed.ts';
 import { folderWith, logOf, runPrograms } from '../../support/programs/programs.ts';
 import { storedProject } from '../../support/releases/stored-project.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { trustRuns } from '../../support/trust-runs.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { printedAlone } from '../alone.ts';
 import { computedImport } from '../ways.ts';
@@ -317,6 +318,7 @@ test("a run replays and is explained without its project, and holds none of the 
   expect(readFileSync(join(folder, 'run/programs', stored!), 'utf8')).not.toMatch(
     /sesame|npmrc|\.env|config\.json|tls\.key/u,
   );
+  trustRuns();
   const replayed = await orreryHere(['replay', 'deep/moved'], { folder: elsewhere });
   expect(verdictLineOf(replayed.stdout)).toMatchObject({ trace: line['trace'], id: line['id'] });
   const { stdout, stderr } = await orreryHere(['why', 'deep/moved'], { folder: elsewhere });

@@ -59,7 +59,7 @@ test('a run replays without its project, from an image that is made again elsewh
     expect(text.includes(unexplored)).toBe(true);
   }
 
-  const environment = { NODE_COMPILE_CACHE: other, TZ: 'Asia/Kolkata', LC_ALL: 'de_DE.UTF-8' };
+  const environment = { NODE_COMPILE_CACHE: other, TZ: 'Asia/Kolkata', LC_ALL: 'de_DE.UTF-8', ORRERY_TRUST_RUN: '1' };
   const replay = await orrery(['replay', 'run'], { folder: other, environment });
   expect(replay.exitCode, replay.stdout + replay.stderr).toBe(0);
   expect(replay.stdout).toContain(verdictLineOf(stdout)['trace']);

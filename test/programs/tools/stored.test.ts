@@ -8,6 +8,7 @@ import { orreryHere } from '../../support/orrery-here.ts';
 import { folderWith } from '../../support/programs/programs.ts';
 import { storedProject } from '../../support/releases/stored-project.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { trustRuns } from '../../support/trust-runs.ts';
 import { counterProject, edit } from './project.ts';
 
 async function run(folder: string, ...words: string[]) {
@@ -15,10 +16,15 @@ async function run(folder: string, ...words: string[]) {
   return { ...ended, line: verdictLineOf(ended.stdout) };
 }
 
-test('a run replays where its project is not', async () => {
+test('a copied run replays in its project, and with permission where its project is not', async () => {
   const [folder, elsewhere] = [counterProject(), temporaryFolder()];
   const { line } = await run(folder, 'counter.yaml', '--out', 'run');
   cpSync(join(folder, 'run'), join(elsewhere, 'moved'), { recursive: true });
+  expect((await orreryHere(['replay', 'moved'], { folder: elsewhere })).stderr).toContain('ORRERY_TRUST_RUN=1 allows');
+  cpSync(join(folder, 'run'), join(folder, 'received'), { recursive: true });
+  expect((await orreryHere(['replay', 'received'], { folder })).stderr).toContain('The replay agreed');
+
+  trustRuns();
   const { stdout, stderr } = await orreryHere(['replay', 'moved'], { folder: elsewhere });
   expect(verdictLineOf(stdout)).toMatchObject({ verdict: 'crash', trace: line['trace'], id: line['id'] });
   expect(stderr).toContain('The replay agreed with the stored run.');
