@@ -7,6 +7,7 @@
 import { expect, test } from 'vitest';
 import { orreryHere } from '../support/orrery-here.ts';
 import { storedProject } from '../support/releases/stored-project.ts';
+import { trustRuns } from '../support/trust-runs.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { explorerAnswers } from './answers.ts';
 import { jsonAnswers } from './json-answers.ts';
@@ -66,6 +67,7 @@ test('keys and words of files, verbs, flags, exit codes, and requests to live no
 
 test("keys of the explorer's answers, of what verbs print with --json, and of verdict.json", async () => {
   const folder = storedProject();
+  trustRuns(); // The explorer's folder is not the working folder here.
   const ofExplorer = await explorerAnswers(folder);
   const ofVerbs = await jsonAnswers(folder, (words) => orreryHere(words, { folder }));
   expect(broken('answers', { ...ofExplorer, ...ofVerbs })).toEqual([]);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readGuideWithCases } from '../docs/pages.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { trustRuns } from '../support/trust-runs.ts';
 import { GuideProject } from './guide-project.ts';
 
 const page = readFileSync('docs/start/first-role.md', 'utf8') + readGuideWithCases('roles');
@@ -48,6 +49,7 @@ test('a moved run replays from its copies of the roles', async () => {
   const [trace] = /trace=\w+/u.exec(await guide.runAlone('run ping.yaml', project))!;
   renameSync(join(project, 'runs', 'ping', '1'), join(root, 'moved'));
   rmSync(project, { recursive: true });
+  trustRuns(); // The process that made the run had another cache, so the run is foreign here.
   expect(await guide.run('replay moved', root)).toContain(trace);
 });
 
