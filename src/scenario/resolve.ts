@@ -2,14 +2,11 @@
  * Turns the text of a scenario file into a `ResolvedScenario`, or into a list of all its problems.
  *
  * It parses the text (text/source.ts), applies `--set` (text/overrides.ts), decodes keys and units by the registry's
- * schema (words.ts), and decides what the values mean for the nodes of this scenario. It reads and writes no file:
- * load.ts imports role files beforehand.
+ * schema (words.ts), and decides what the values mean for the nodes of this scenario. resolve-sections.ts does that for
+ * the sections of roles. It reads and writes no file: load.ts imports role files beforehand.
  */
-import { SectionRefused } from '../authoring/protocols/define.ts';
 import { generatorsOf } from '../faults/calls/plan.ts';
-import type { NetworkEnvironment } from '../faults/environment.ts';
 import { faultKindOf } from '../faults/registry.ts';
-import type { ValueMap } from '../kernel/codec.ts';
 import { seedKey } from '../kernel/draws.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
@@ -20,13 +17,13 @@ import { hasCalls, resolveCalls, resolveInvite } from './calls/calls.ts';
 import { drawChaos, drawSingle } from './chaos/draw.ts';
 import { drawMidCall } from './chaos/mid-call.ts';
 import { readChaos, type ChaosPlan } from './chaos/read.ts';
-import { readDay, takeConsentDate, withoutKeptDate, type DatedSource } from './consent-date.ts';
+import { readDay, takeConsentDate, type DatedSource } from './consent-date.ts';
 import { resolveEnvironment } from './environment.ts';
 import { checkStops } from './faults/stop-refusals.ts';
 import { resolveAttackMeasures, resolveWrap } from './faults/wrap.ts';
 import { resolvePlacing } from './machines/carry.ts';
 import { resolveDevices, type DecodedDevices } from './machines/devices.ts';
-import { resolveLines, usualLatencyUs } from './machines/lines.ts';
+import { resolveLines } from './machines/lines.ts';
 import { castStandIns, withPlacedSections } from './machines/placed-sections.ts';
 import { checkRadioUse, resolveRadio, type DecodedRadio } from './machines/radio.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
@@ -38,6 +35,7 @@ import { modelFilesOf, resolveLinearizable } from './properties/linearizable.ts'
 import { checkDatagrams, checkOutcomes } from './protocol-checks.ts';
 import { vocabularyOf, withImpliedNodes, type Registry } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
+import { SectionResolver } from './resolve-sections.ts';
 import { isLiveWorld, type ResolvedScenario, type WarmStart } from './resolved.ts';
 import { codeFiles, versionFilesIn, withOptionsOfVersions, wrongWithVersion } from './roles/role-versions.ts';
 import {
@@ -47,15 +45,14 @@ import {
   resolveTaskTimeout,
   resolveVirtualTime,
 } from './run-limits.ts';
-import { applyKeptValues, digestSettings, listDefaults, type KeptDefaults } from './stored/kept-defaults.ts';
+import { digestSettings, listDefaults, type KeptDefaults } from './stored/kept-defaults.ts';
 import { rewriteStored, type Rewritten } from './stored/rewrite.ts';
 import { decodeSource } from './text/decode-source.ts';
 import { isUsable } from './text/misplaced-keys.ts';
 import { withOverride, withProjectDefaults, withSeed } from './text/overrides.ts';
-import { decodeStrictly, keysOf } from './text/schema-problems.ts';
 import { expandShortForms } from './text/short-forms.ts';
 import { nodeAt, parseSource, placeOf, type SourceNode } from './text/source.ts';
-import { dataFolderKey, isVaryingSeed, listSeedKeys, youngerKey } from './top-level-keys.ts';
+import { dataFolderKey, youngerKey } from './top-level-keys.ts';
 import { checkWarm, warmStartOf, type DecodedWarm } from './warm.ts';
 import { scenarioSchema, type DecodedScenario } from './words.ts';
 
@@ -198,12 +195,14 @@ class Resolver {
     const cast = this.#cast(words);
     const vocabulary = vocabularyOf(this.#registry, [...cast.selectable.keys()]);
     checkOutcomes(vocabulary, this.#report);
-    const sections = this.#sections({ ...words, ...cast.sections }, vocabulary);
+    const sectionResolver = new SectionResolver(this.#root, this.#registry, this.#report);
+    const sections = sectionResolver.collect({ ...words, ...cast.sections }, vocabulary);
     const virtualTimeMaxUs = resolveVirtualTime(words, this.#report);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
     const kept = this.#keptDefaults(words);
-    this.#addDefaults(sections, environment.network, cast.selectable, kept);
-    this.#varySections(sections, words, seed);
+    const isDeployed = this.#options.isDeployed === true;
+    sectionResolver.addDefaults(sections, environment.network, { nodes: cast.selectable, isDeployed }, kept);
+    sectionResolver.vary(sections, words, seed);
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const unplaced: ResolveContext = {
       nodes: cast.placeable,
@@ -216,7 +215,7 @@ class Resolver {
     };
     const placing = this.#placing(words, unplaced);
     const context = { ...unplaced, ...placing, nodes: cast.selectable };
-    const hasOwners = this.#options.isDeployed === true || hasCalls(words, this.#registry);
+    const hasOwners = isDeployed || hasCalls(words, this.#registry);
     const written =
       this.#options.isUnjudged === true ? [] : resolveExpectations(words.expect ?? [], context, hasOwners);
     const expect = expectedOfStatistics(written, context, this.#notes);
@@ -260,7 +259,7 @@ class Resolver {
       ...resolveTaskTimeout(words, this.#report),
     };
     checkDatagrams(scenario, vocabulary, this.#report);
-    checkPrograms(scenario, this.#options.isDeployed === true, this.#registry, this.#report);
+    checkPrograms(scenario, isDeployed, this.#registry, this.#report);
     checkRadioUse(scenario, vocabulary, (message) => this.#report([youngerKey('radio', this.#registry)], message));
     checkTogether(environment, scenario.faults, virtualTimeMaxUs, context);
     if (scenario.reseed.some(({ atUs }) => atUs > virtualTimeMaxUs)) {
@@ -463,17 +462,6 @@ class Resolver {
     return nodes;
   }
 
-  /** The one section in use that takes all keys written under an unused one; with the key, if there is only one. */
-  #meantInstead(unused: string, { sections }: Registry): string | undefined {
-    const node = nodeAt(this.#root, [unused]);
-    const keys = node?.kind === 'map' ? [...node.entries.keys()] : [];
-    const [fitting, ...others] = [...sections.values()].filter(({ schema }) =>
-      keys.every((key) => keysOf(schema.ast).includes(key)),
-    );
-    if (keys.length === 0 || fitting === undefined || others.length > 0) return undefined;
-    return keys.length === 1 ? `${fitting.key}.${keys[0]}` : fitting.key;
-  }
-
   /** What counts of the key `resolved`. The values of a live training hold only for it, and while its settings stay. */
   #keptDefaults(words: Readonly<Record<string, unknown>>): KeptDefaults {
     const kept = (words[youngerKey('resolved', this.#registry)] ?? {}) as KeptDefaults;
@@ -481,91 +469,6 @@ class Resolver {
 
     const isLive = this.#options.underWay !== undefined;
     return isLive && kept.settings === digestSettings(this.#decoded.opened, this.#registry) ? kept : {};
-  }
-
-  #addDefaults(
-    sections: Record<string, ValueMap>,
-    network: NetworkEnvironment,
-    nodes: ResolveContext['nodes'],
-    { edition, values = {} }: KeptDefaults,
-  ): void {
-    const line = { bandwidthBitsPerSecond: network.bandwidthBitsPerSecond, latencyUs: usualLatencyUs(network.latency) };
-    const isDeployed = this.#options.isDeployed === true;
-    const input = { isWritten: this.#isWritten, beside: sections, ...line, isDeployed, nodes };
-    for (const [key, section] of Object.entries(sections)) {
-      const definition = this.#registry.sections.get(key)!;
-      try {
-        if (edition !== undefined && definition.migration?.withDefaults !== undefined) {
-          sections[key] = definition.migration.withDefaults(section, input, edition);
-        } else if (values[key] === undefined) {
-          sections[key] = definition.withDefaults?.(section, input) ?? section;
-        } else {
-          const applied = applyKeptValues(
-            { definition, section, root: this.#root, input },
-            withoutKeptDate(definition, values[key]),
-          );
-          if (applied.ok) sections[key] = applied.section;
-          else this.#report([youngerKey('resolved', this.#registry), 'values', key], applied.reason);
-        }
-      } catch (error) {
-        if (!(error instanceof SectionRefused)) throw error;
-        this.#report([key, ...error.path], error.message);
-      }
-    }
-  }
-
-  /** Gives the keys under `vary` the seed of a run that varies them. The resolved scenario then states their values. */
-  #varySections(sections: Record<string, ValueMap>, words: Readonly<Record<string, unknown>>, seed: number): void {
-    const varyKey = youngerKey('vary', this.#registry);
-    const paths = words[varyKey] as readonly string[] | undefined;
-    if (paths === undefined) return;
-
-    const known = listSeedKeys(sections, this.#registry);
-    for (const [index, path] of paths.entries()) {
-      const found = known.find((one) => one.path === path);
-      if (found === undefined) {
-        const names = known.map((one) => one.path).join(', ') || 'none';
-        this.#report([varyKey, index], `"${path}" is no seed of a section; this scenario has ${names}`);
-      } else if (isVaryingSeed(seed) && !this.#isWritten([found.section, found.key])) {
-        sections[found.section] = { ...sections[found.section], [found.key]: seed };
-      }
-    }
-  }
-
-  /** The sections of the roles in use; a section that no role reads is a problem. */
-  #sections(words: Record<string, unknown>, vocabulary: Registry): Record<string, ValueMap> {
-    const sections: Record<string, ValueMap> = {};
-    for (const key of this.#registry.sections.keys()) {
-      const used = vocabulary.sections.get(key);
-      const given = nodeAt(this.#root, [key]) !== undefined;
-      if (used === undefined) {
-        const message = 'has no effect: no node of this scenario has a role that reads this section';
-        if (given) this.#report([key], message, this.#meantInstead(key, vocabulary));
-      } else if (given) {
-        sections[key] = words[key] as ValueMap;
-      } else {
-        const decoded = decodeStrictly(used.schema, {}, [key]);
-        if (decoded.kind === 'decoded') sections[key] = decoded.value as ValueMap;
-        else for (const { path, message, nearest } of decoded.problems) this.#report(path, message, nearest);
-      }
-      this.#addTopLevel(key, words, sections);
-    }
-    return sections;
-  }
-
-  /**
-   * Puts into a section what stands for it at the top of the file. A section of the user's with such a name goes first.
-   */
-  #addTopLevel(key: string, words: Record<string, unknown>, sections: Record<string, ValueMap>): void {
-    for (const name of Object.keys(this.#registry.sections.get(key)!.topLevel ?? {})) {
-      if (words[name] === undefined || this.#registry.sections.has(name)) continue;
-      const section = sections[key];
-      if (section === undefined) {
-        this.#report([name], `belongs to the section ${key}, which no role of this scenario reads`);
-      } else if (nodeAt(this.#root, [key, name]) !== undefined) {
-        this.#report([name], `is set both here and under ${key}: keep one of them`);
-      } else sections[key] = { ...section, [name]: words[name] as ValueMap };
-    }
   }
 
   /** Live nodes judge by their clocks, whatever day the scenario has. */
