@@ -27,9 +27,6 @@ const alwaysSkipped = /^\.|^node_modules$/u;
 /** Folders of dependencies, results and test fixtures. */
 const skipped = /^(?:venv|__pycache__|dist|runs|hunts|studies|reports|tests?|bench|templates)$/u;
 
-/** The manual runs the planted bugs of Orrery's checkout by their names, although they lie among its tests. */
-const plantedBugsFolder = 'test/canaries/';
-
 /** Limits that keep a search of a home folder short. */
 const depthMax = 4;
 const foldersMax = 2_000;
@@ -55,7 +52,7 @@ export async function findScenarios(root: string, stem?: string): Promise<FoundS
 /** Breadth first, so that the limits cut off the deepest files. */
 async function yamlFilesIn(root: string): Promise<string[]> {
   const files: string[] = [];
-  const folders = ['', plantedBugsFolder];
+  const folders = [''];
   for (const folder of folders) {
     const entries = await readdir(join(root, folder), { withFileTypes: true }).catch(() => []);
     const has = (file: string): boolean => entries.some(({ name }) => name === file);

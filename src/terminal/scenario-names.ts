@@ -44,6 +44,14 @@ async function findLocalScenarios(stem?: string): Promise<KnownScenario[]> {
   return (await findScenarios('.', stem)).map((found) => ({ ...found, shipped: false }));
 }
 
+/** Lists leave out the folders of tests, so a scenario there is found only by the name of its file. */
+async function findTestScenarios(stem?: string): Promise<KnownScenario[]> {
+  if (stem === undefined) return [];
+  const findIn = async (folder: string): Promise<KnownScenario[]> =>
+    (await findScenarios(folder, stem)).map((found) => ({ ...found, file: `${folder}/${found.file}`, shipped: false }));
+  return [...(await findIn('test')), ...(await findIn('tests'))];
+}
+
 async function shippedScenarios(stem?: string): Promise<KnownScenario[]> {
   return (await findScenarios(shippedFolder, stem))
     .filter(({ file }) => !file.includes('/'))
@@ -111,8 +119,8 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
 
 /**
  * Resolves a command's argument to a scenario file. A path stays as it is, unless it is the folder of a project. A name
- * may be a file's name or a scenario's `name`, and is looked up first in the working folder and then among the shipped
- * scenarios. Throws `CommandRefused` for an ambiguous name, and for an unknown name unless `mayBeRun`.
+ * may be a file's name or a scenario's `name`, and is looked up first in the working folder, then among the shipped
+ * scenarios, and last among the tests. Throws `CommandRefused` for an ambiguous name, and for an unknown name unless `mayBeRun`.
  */
 export async function scenarioFile(argument: string, { mayBeRun = false } = {}): Promise<string> {
   const isPath =
@@ -120,7 +128,9 @@ export async function scenarioFile(argument: string, { mayBeRun = false } = {}):
   if (isPath) return (await projectFileIn(argument)) ?? followRunLink(orShippedExample(argument));
   const stats = statSync(argument, { throwIfNoEntry: false });
   if (stats?.isDirectory() === false) return argument;
-  for (const find of [findLocalScenarios, shippedScenarios]) {
+  // A run's folder goes before a test of the same name.
+  const searchesTests = stats === undefined && argument !== 'latest';
+  for (const find of [findLocalScenarios, shippedScenarios, ...(searchesTests ? [findTestScenarios] : [])]) {
     const byFile = await find(argument);
     const matches = withoutShrunk(
       byFile.length > 0 ? byFile : (await find()).filter(({ name }) => isSameName(name, argument)),

@@ -65,6 +65,17 @@ test('a name means a scenario of the folder before a shipped one, and is never g
   await expect(scenarioFile('chrun')).rejects.toThrow('did you mean "churn"?');
 });
 
+test('a scenario among the tests is not listed, and is found by the name of its file if no other has that', async () => {
+  const folder = folderWith({
+    'test/a/planted.yaml': named('a'),
+    'tests/b.yml': named('b'),
+    'test/calm.yaml': named('c'),
+  });
+  expect((await orreryHere(['list', '--json'], { folder })).stdout).not.toContain('planted.yaml');
+  expect([await scenarioFile('planted'), await scenarioFile('b')]).toEqual(['test/a/planted.yaml', 'tests/b.yml']);
+  expect(await scenarioFile('calm')).toBe(join(shippedFolder, 'calm.yaml'));
+});
+
 test.each(['run', 'hunt'])(
   '%s without an argument lists several scenarios, and says when there is none',
   async (verb) => {
