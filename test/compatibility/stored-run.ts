@@ -9,6 +9,7 @@ import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import type { Surroundings } from '../end-to-end/orrery-process.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { trustRuns } from '../support/trust-runs.ts';
 
 type Place = Pick<Surroundings, 'folder' | 'environment'>;
 
@@ -49,6 +50,7 @@ export async function expectReadableRun(place: Place, run: string): Promise<void
 export async function expectOpenRun(place: Place, run: string): Promise<void> {
   await expectReadableRun(place, run);
   const { verdict, trace } = readVerdict(place, run);
+  trustRuns(); // The upgrade step for a run of own roles whose project is gone.
   await expectExplored(place, run, verdict);
 
   const { stdout, stderr } = await orreryHere(['replay', run, '--quiet', '--json'], place);
