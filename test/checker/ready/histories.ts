@@ -76,9 +76,10 @@ export function findFirst(
   calls: readonly TimedCall[],
   options: object = {},
   restoredAfter = 3,
+  hasWorkload = false,
 ): Finding | undefined {
   const expectations = [{ property: propertyOf(kind, options), breaks: false }];
-  const evaluation = new Evaluation({ invariants: [], faults: [], expectations });
+  const evaluation = new Evaluation({ invariants: [], faults: [], expectations, hasWorkload });
   for (const [index, observation] of observationsOf(calls).entries()) {
     if (index === restoredAfter) evaluation.load(evaluation.save());
     evaluation.observe(observation);

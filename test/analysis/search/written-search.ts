@@ -1,0 +1,65 @@
+import { systems } from '../../../src/actors/systems.ts';
+/** The context of a mutator with a real schedule, but with a simulation that only notes the faults that it is given. */
+import { boundsOf } from '../../../src/analysis/search/bounds.ts';
+import { strikingKinds } from '../../../src/analysis/search/node-faults.ts';
+import { Random } from '../../../src/analysis/search/random.ts';
+import { FaultSchedule } from '../../../src/analysis/search/schedule.ts';
+import { createRegistry } from '../../../src/scenario/registry.ts';
+import { openScenario } from '../../../src/scenario/resolve.ts';
+
+export const nodes = ['peer-00', 'peer-01', 'peer-02', 'peer-03', 'peer-04'];
+export const origin = { eventClass: 0, salt: 1 };
+
+const text = `name: written
+nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
+training: { model: bowl, dimensions: 4, rounds: 1 }
+expect: [{ atEnd: { loss: "<= 1" } }]
+chaos: { until: 10s, atOnce: { worker: 1 }, kinds: [kill, powerOff, pause, partition, link, disk] }
+`;
+const { kinds, strength } = boundsOf(openScenario(text, 'written.yaml', []).root, createRegistry(systems));
+
+/** Faults may strike the first three nodes. Further parts replace those of the bounds. */
+export function makeContext({ nowUs = 100, seed = 1, ...parts } = {}) {
+  const bounds = {
+    kinds,
+    topology: { all: nodes, struck: nodes.slice(0, 3), transports: new Set(['datagram']), strength },
+    nodesByRole: new Map([['peer', nodes]]),
+    roles: [{ role: 'peer', nodes, atOnceMax: 3 }],
+    strength: { loss: 1, break: 1, slowDisk: 5 },
+    lastingUs: { max: 10_000 },
+    untilUs: 100_000,
+    delayUsMax: 10_000,
+    strikeUsMin: 10,
+    strikesMax: Infinity,
+    recoveryUs: 20,
+    ...parts,
+  };
+  const makeNode = (id, index) => ({
+    id,
+    index,
+    role: 'peer',
+    status: 'up',
+    hosted: { role: {} },
+    disk: { busyUntil: 0 },
+  });
+  const defined = [];
+  const simulation = {
+    world: { now: nowUs },
+    nodes: new Map(nodes.map((id, index) => [id, makeNode(id, index)])),
+    parts: {
+      timeline: { now: nowUs, push() {}, entries: () => [], waiting: () => [] },
+      chance: { fixedKey: () => 0 },
+      faults: { rules: [], define: (fault) => defined.push(fault), begin() {}, withMates: (some) => some },
+    },
+  };
+  const schedule = new FaultSchedule({ seed, mutations: [], lastNumber: 0 }, simulation, bounds, []);
+  return {
+    defined,
+    schedule,
+    simulation,
+    bounds,
+    kinds: strikingKinds(bounds),
+    random: new Random(seed),
+    timeoutUs: 1_000,
+  };
+}
