@@ -1,12 +1,12 @@
-/** What goes into the folder of a run before and after it, with a folder that only notes what it is given. */
+/** What becomes of a written run: its verdict, the files of its folder, and what a search makes of it. */
 import { join } from 'node:path';
-import { beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { Counts, SituationCurve } from '../../src/analysis/search/counts.ts';
+import { WholeRuns } from '../../src/analysis/search/whole-runs.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import { concludeRun } from '../../src/run/conclude.ts';
 import { keepInputs } from '../../src/run/keep-inputs.ts';
-import { TrialRunner } from '../../src/run/trial.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { resolved } from '../scenario/reading.ts';
 import { temporaryFolderOfFile } from '../support/temporary-folder.ts';
@@ -20,10 +20,26 @@ expect: [{ atEnd: { loss: "<= 1000" } }]
 const scenario = resolved(text, [], {}, registry);
 const path = temporaryFolderOfFile();
 const options = { scenarioFile: join(path, 'small.yaml'), files: new Map(), replayLine: '', folder: path };
-let passed;
-beforeAll(async () => {
-  passed = await new TrialRunner().execute(scenario, { registry, files: options.files });
-});
+
+const header = Buffer.from('{"w":{"dtype":"F32","shape":[2],"data_offsets":[0,8]}}');
+const modelFile = Buffer.concat([Uint8Array.of(header.length, 0, 0, 0, 0, 0, 0, 0), header, Buffer.from('12345678')]);
+const judgement = { kind: 'atEnd', name: 'atEnd loss <= 1000', isRequired: true, isJudged: true, because: '' };
+/** A run of the scenario that has passed. */
+const passed = {
+  complete: true,
+  findings: [],
+  events: 9,
+  messages: 4,
+  virtualUs: 1_000,
+  wallSeconds: 1,
+  rejected: {},
+  activeFaults: [],
+  data: {},
+  hashes: { trace: 'ab'.repeat(32) },
+  summary: { findings: [], sometimes: {}, faultHits: {}, unexercised: [] },
+  outcome: { rounds: 1, quality: null, measures: { loss: 1 }, modelHash: 'cd'.repeat(32), modelFile },
+  evidence: { expectations: [judgement], shortfalls: [], dueAfterFault: null, operations: {} },
+};
 
 function makeFolder() {
   const files = new Map();
@@ -71,7 +87,7 @@ test('a run that passes stores its verdict and its model, even if its report fai
   expect([verdict.verdict, verdict.partial, report, failures]).toEqual(['pass', undefined, null, ['no room']]);
   expect(verdict.expectations).toMatchObject([{ kind: 'atEnd', status: 'met' }]);
   expect(files.get('verdict')).toEqual(verdict);
-  expect([...files.get('model').subarray(-8)]).toEqual([...passed.outcome.modelFile.subarray(-8)]);
+  expect(String(files.get('model').subarray(-8))).toBe('12345678');
 });
 
 test.each([
@@ -86,7 +102,7 @@ test.each([
 });
 
 test('a failed expectation outweighs a vacuous one that was found before it', async () => {
-  const { name } = passed.evidence.expectations[0];
+  const { name } = judgement;
   const { verdict } = await conclude({
     summary: { ...passed.summary, findings: [makeFinding('vacuous', 'other'), makeFinding('fail', name)] },
   });
@@ -108,7 +124,6 @@ test.each([
 });
 
 test('no name of a model or of an output file leads out of its folder', async () => {
-  const { modelFile } = passed.outcome;
   const outcome = {
     namedModelFiles: new Map([['../../mine', modelFile]]),
     files: [{ path: 'a/../../../b.txt', bytes: modelFile }],
@@ -141,7 +156,7 @@ test('own data is copied up to the limit, behind a rule that keeps it out of git
 });
 
 test('a search counts an expectation once in each run that judged it, and not where its failure was excused', () => {
-  const { name } = passed.evidence.expectations[0];
+  const { name } = judgement;
   const counts = new Counts(scenario, registry, []);
   const countJudged = () => counts.tally(0).evidence.expectations.find((one) => one.name === name);
   expect(countJudged()).toMatchObject({ runs: 0, isRequired: true });
@@ -182,4 +197,33 @@ test('the curve of a long search keeps every fourth of 500 runs, and ends at the
   expect(curve.endAt(500, 1_000)).toEqual(
     Array.from({ length: 125 }, (_, index) => ({ runs: 4 * index + 4, situations: 8 * index + 8 })),
   );
+});
+
+/** The failures of a search's whole run, whose runs have these findings in turn. A fault is active from 10 to 20 µs. */
+async function judgeWhole(...runs) {
+  const limitsUs = [];
+  const trials = {
+    async execute({ virtualTimeMaxUs }) {
+      const findings = runs[limitsUs.push(virtualTimeMaxUs - scenario.virtualTimeMaxUs) - 1];
+      return { ...passed, summary: { ...passed.summary, findings } };
+    },
+  };
+  const faults = [{ id: 'a', drawn: true, trigger: { kind: 'time', atUs: 10 }, effect: { kind: 'pause', forUs: 10 } }];
+  const { failures } = await new WholeRuns(scenario, trials, { registry }).judge(
+    { ...scenario, faults },
+    { isAsWritten: false },
+  );
+  return [failures.map((finding) => finding.class), limitsUs];
+}
+
+test('a search repeats a run with more time only if nothing but liveness has failed', async () => {
+  const stalled = makeFinding('stalled');
+  const unsafe = { ...makeFinding('fail', 'safety'), at: 15 };
+  const late = { ...makeFinding('fail', judgement.name), at: 15 };
+  expect(await judgeWhole([stalled], [])).toEqual([[], [0, 20]]);
+  expect(await judgeWhole([late], [late])).toEqual([['fail'], [0, 20]]);
+  expect(await judgeWhole([unsafe, stalled])).toEqual([['fail', 'stalled'], [0]]);
+  expect(await judgeWhole([makeFinding('bounded', 'safety')])).toEqual([['bounded'], [0]]);
+  expect(await judgeWhole([makeFinding('crash')])).toEqual([['crash'], [0]]);
+  expect(await judgeWhole([makeFinding('vacuous', 'safety')])).toEqual([[], [0]]);
 });

@@ -1,16 +1,15 @@
 /** What the verdict of a run rests on: the strength of its attacks, its baseline run, and the findings of all judges. */
 import { expect, test } from 'vitest';
-import { systems } from '../../src/actors/systems.ts';
 import { weakenedKind } from '../../src/kernel/verdicts/notes.ts';
 import { AttackStrength } from '../../src/run/attack-strength.ts';
 import { baselineOf, haveSameModel, learnBaseline, listOtherBaselines, listOverrides } from '../../src/run/baseline.ts';
 import { bothWitnesses } from '../../src/run/both-witnesses.ts';
 import { CallOutcomeCounter, createPhaseCounts, findUnanswered } from '../../src/run/call-outcomes.ts';
 import { JoinedBytes } from '../../src/run/joined-bytes.ts';
-import { createRegistry } from '../../src/scenario/registry.ts';
 import { observed } from '../support/simulations/observations.ts';
 
-const registry = createRegistry(systems);
+const updateKinds = { counted: 'update-counted', refused: 'update-refused', field: 'worker' };
+const registry = { systems: [{ updateKinds }], roles: new Map(), adversaries: new Map() };
 
 function listWeakened(observations, isComplete = true) {
   const wrap = [

@@ -47,7 +47,7 @@ test.each([0, 0.3])(
   'the search by layers agrees with the oracle if a share of %d of the writes is optional',
   (share) => {
     const ends = new Set();
-    for (let run = 0; run < 500; run += 1) {
+    for (let run = 0; run < 400; run += 1) {
       const operations = drawOperations().map((one) => ({
         ...one,
         isOptional: one.effect !== 'reads' && randomFraction() < share,

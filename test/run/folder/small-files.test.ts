@@ -1,11 +1,14 @@
-/** Checkpoints, links and the files of a soak, each written and read without a run. */
+/** Checkpoints, links, journals, measures and the files of a soak, each written and read without a run. */
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { writeCheckpointFiles } from '../../../src/run/folder/checkpoint-files.ts';
+import { firstJournalDifference, JournalWriter } from '../../../src/run/folder/journal.ts';
 import { followLink, linkTo } from '../../../src/run/folder/links.ts';
+import { MeasuresTable } from '../../../src/run/folder/measures-table.ts';
 import { runFiles } from '../../../src/run/folder/place.ts';
 import { readLines, readPlan } from '../../../src/run/soak/soak-files.ts';
+import { observed } from '../../support/simulations/observations.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** A safetensors file without tensors, whose metadata tell it from others. */
@@ -85,4 +88,44 @@ test.each([
   expect(readPlan(folder)).toEqual(plan);
   writeFileSync(join(folder, 'soak.json'), JSON.stringify({ ...plan, ...change }));
   expect(() => readPlan(folder)).toThrow(words);
+});
+
+test('a journal is private, and differs from another by a value or a missing line, but not by the order of keys', () => {
+  const folder = temporaryFolder();
+  const write = (name, ...events) => {
+    const writer = new JournalWriter(join(folder, name));
+    for (const [sequence, event] of events.entries()) {
+      writer.append({ sequence, at: 0, mono: 0, node: 'a', dice: 0, event });
+    }
+    writer.close();
+    return join(folder, name);
+  };
+  const event = { type: 'tick', count: 1 };
+  const whole = write('whole', event, event);
+  const others = [
+    write('turned', event, { count: 1, type: 'tick' }),
+    write('changed', event, { ...event, count: 2 }),
+    write('short', event),
+    write('long', event, event, event),
+  ];
+  expect(others.map((other) => firstJournalDifference(whole, other)?.line)).toEqual([undefined, 2, 2, 3]);
+  expect(statSync(whole).mode & 0o777).toBe(0o600);
+});
+
+test("the table of measures keeps every honest value under its own round, and none of an adversary's", () => {
+  const path = join(temporaryFolder(), 'measures.csv');
+  const table = new MeasuresTable(
+    path,
+    ['loss', 'size'].map((name) => ({ name, kind: 'scored', field: name, roundField: 'round' })),
+  );
+  const values = [
+    { round: 1, loss: 0 },
+    { round: 1, size: 2 },
+    { round: 1, loss: 3 },
+    { round: 2, size: 4 },
+  ];
+  for (const [index, data] of values.entries()) table.observe(observed(index, 'a-00', 'scored', data));
+  table.observe(observed(9, 'a-01', 'scored', { round: 2, loss: 9 }, false));
+  table.close();
+  expect(readFileSync(path, 'utf8')).toBe('round,at,node,loss,size\n1,1000,a-00,0,2\n1,2000,a-00,3,\n2,3000,a-00,,4\n');
 });
