@@ -34,6 +34,7 @@ const passed = {
   wallSeconds: 1,
   rejected: {},
   activeFaults: [],
+  ancestors: () => [],
   data: {},
   hashes: { trace: 'ab'.repeat(32) },
   summary: { findings: [], sometimes: {}, faultHits: {}, unexercised: [] },

@@ -1,22 +1,16 @@
-import { systems } from '../../../src/actors/systems.ts';
 /** The context of a mutator with a real schedule, but with a simulation that only notes the faults that it is given. */
-import { boundsOf } from '../../../src/analysis/search/bounds.ts';
 import { strikingKinds } from '../../../src/analysis/search/node-faults.ts';
 import { Random } from '../../../src/analysis/search/random.ts';
 import { FaultSchedule } from '../../../src/analysis/search/schedule.ts';
-import { createRegistry } from '../../../src/scenario/registry.ts';
-import { openScenario } from '../../../src/scenario/resolve.ts';
+import { chaosKinds } from '../../../src/scenario/chaos/words.ts';
 
 export const nodes = ['peer-00', 'peer-01', 'peer-02', 'peer-03', 'peer-04'];
 export const origin = { eventClass: 0, salt: 1 };
 
-const text = `name: written
-nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
-training: { model: bowl, dimensions: 4, rounds: 1 }
-expect: [{ atEnd: { loss: "<= 1" } }]
-chaos: { until: 10s, atOnce: { worker: 1 }, kinds: [kill, powerOff, pause, partition, link, disk] }
-`;
-const { kinds, strength } = boundsOf(openScenario(text, 'written.yaml', []).root, createRegistry(systems));
+const kinds = chaosKinds().filter(({ name }) =>
+  ['kill', 'powerOff', 'pause', 'partition', 'link', 'disk'].includes(name),
+);
+const strength = { loss: 1, break: 1, slowDisk: 5 };
 
 /** Faults may strike the first three nodes. Further parts replace those of the bounds. */
 export function makeContext({ nowUs = 100, seed = 1, ...parts } = {}) {
@@ -25,7 +19,7 @@ export function makeContext({ nowUs = 100, seed = 1, ...parts } = {}) {
     topology: { all: nodes, struck: nodes.slice(0, 3), transports: new Set(['datagram']), strength },
     nodesByRole: new Map([['peer', nodes]]),
     roles: [{ role: 'peer', nodes, atOnceMax: 3 }],
-    strength: { loss: 1, break: 1, slowDisk: 5 },
+    strength,
     lastingUs: { max: 10_000 },
     untilUs: 100_000,
     delayUsMax: 10_000,

@@ -8,6 +8,7 @@ import { followLink, linkTo } from '../../../src/run/folder/links.ts';
 import { MeasuresTable } from '../../../src/run/folder/measures-table.ts';
 import { runFiles } from '../../../src/run/folder/place.ts';
 import { readLines, readPlan } from '../../../src/run/soak/soak-files.ts';
+import { checkWith } from '../../support/platform.ts';
 import { observed } from '../../support/simulations/observations.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -44,7 +45,7 @@ test('the newest checkpoint replaces the last, a staying one keeps its round, an
   };
   for (const [path, content] of Object.entries(contents)) {
     expect(read(path)).toContain(content);
-    expect(statSync(join(run, path)).mode & 0o777).toBe(0o600);
+    checkWith('fileModes', () => expect(statSync(join(run, path)).mode & 0o777).toBe(0o600));
   }
 });
 
@@ -109,7 +110,7 @@ test('a journal is private, and differs from another by a value or a missing lin
     write('long', event, event, event),
   ];
   expect(others.map((other) => firstJournalDifference(whole, other)?.line)).toEqual([undefined, 2, 2, 3]);
-  expect(statSync(whole).mode & 0o777).toBe(0o600);
+  checkWith('fileModes', () => expect(statSync(whole).mode & 0o777).toBe(0o600));
 });
 
 test("the table of measures keeps every honest value under its own round, and none of an adversary's", () => {
