@@ -217,7 +217,7 @@ entries:
     holds: The rows that each person gave, encrypted under that person's key
     personal: yes
     purpose: The worker trains on them while a consent stands.
-    retention: Until the consent's retention ends. A worker notices that at its next round.
+    retention: Until the consent's retention ends. A running worker notices that within an hour.
     deletion: Run orrery privacy delete.
   - kind: vault
     names: [personal/key/*]
@@ -226,7 +226,7 @@ entries:
     holds: The key of each person's rows
     personal: yes
     purpose: Destroying it makes the rows unreadable in every copy.
-    retention: Until the consent's retention ends. A worker notices that at its next round.
+    retention: Until the consent's retention ends. A running worker notices that within an hour.
     deletion: Run orrery privacy delete.
   - kind: vault
     names: [personal/consent/*, personal/revoked/*, personal/budget/*, personal/format, personal/restored]

@@ -785,7 +785,7 @@ boundaries:
         category: non-compliance
         threat: Rows are used without consent, or outlast their retention or a deletion.
         control: A worker checks each consent in each round, and destroys a key when its retention ends. A deletion reaches named copies.
-        remaining: Models keep what they learned. An idle worker destroys no key.
+        remaining: Models keep what they learned. A worker destroys no key while it is stopped.
         tests:
           test/actors/learning/private-learning.test.ts:
             - revoked persons stay out, also after a restart, and a worker without any releases nothing

@@ -11,6 +11,9 @@ import { peek, StoppedWorker } from '../cli/privacy/worker-folder.ts';
 
 const checkEveryMs = 3_600_000;
 
+/** Each restart and each training begins a new watch, so a node that waited for an hour first might never check. */
+const firstCheckAfterMs = 60_000;
+
 const now = (): string => timestampOf(Date.now() * 1_000);
 
 interface WatchedPlay extends Pick<Play, 'folder'> {
@@ -18,15 +21,22 @@ interface WatchedPlay extends Pick<Play, 'folder'> {
   readonly supervisor: Pick<Play['supervisor'], 'isActive' | 'restart'>;
 }
 
-/** Checks the node's vault once an hour, until `close`. */
+/** Checks the node's vault soon after the start and then once an hour, until `close`. */
 export class RetentionWatch {
   /** Whether `destroyKeys` must be called before the next incarnation. */
   isDue = false;
   readonly #play: WatchedPlay;
-  readonly #timer = setInterval(() => this.#orWarn(() => this.#check()), checkEveryMs).unref();
+  #timer = this.#checkAfter(firstCheckAfterMs);
 
   constructor(play: WatchedPlay) {
     this.#play = play;
+  }
+
+  #checkAfter(delayMs: number): NodeJS.Timeout {
+    return setTimeout(() => {
+      this.#timer = this.#checkAfter(checkEveryMs);
+      this.#orWarn(() => this.#check());
+    }, delayMs).unref();
   }
 
   #check(): void {
@@ -63,6 +73,6 @@ export class RetentionWatch {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
   }
 }

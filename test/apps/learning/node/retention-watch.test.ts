@@ -10,7 +10,11 @@ import { temporaryFolder } from '../../../support/temporary-folder.ts';
 const hourMs = 3_600_000;
 const inHours = (hours: number): string => timestampOf((Date.now() + hours * hourMs) * 1_000);
 
-test.each([true, false])('while its actor is active: %s', (isActive) => {
+test.each([
+  [true, 3],
+  [false, 3],
+  [true, 0.5],
+])('while its actor is active (%s), and it restarts every %d hours', (isActive, hoursUp) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const folder = temporaryFolder();
@@ -24,14 +28,15 @@ test.each([true, false])('while its actor is active: %s', (isActive) => {
   const listKeys = () => peek(folder, (vault) => vault.list('personal/key/'));
 
   const restart = vi.fn<() => void>(() => watch.isDue && watch.destroyKeys());
-  const watch: RetentionWatch = new RetentionWatch({
-    folder,
-    log: { say: () => {} },
-    supervisor: { isActive, restart },
-  });
+  const play = { folder, log: { say: () => {} }, supervisor: { isActive, restart } };
+  let watch: RetentionWatch = new RetentionWatch(play);
   vi.advanceTimersByTime(hourMs);
   expect(listKeys()).toHaveLength(2);
-  vi.advanceTimersByTime(3 * hourMs);
+  for (let hours = 0; hours < 3; hours += hoursUp) {
+    watch.close();
+    watch = new RetentionWatch(play);
+    vi.advanceTimersByTime(hoursUp * hourMs);
+  }
   watch.close();
   expect(listKeys()).toEqual(['personal/key/ben']);
   expect(restart).toHaveBeenCalledTimes(isActive ? 1 : 0);
