@@ -86,6 +86,7 @@ test.each([
 
 describe('a sole aggregator that has lost rounds', () => {
   const restore = { at: 'round 2', for: '6s', restore: { nodes: hub, down: '1s' } };
+  const restart = { at: { observe: 'member-returned' }, kill: { worker: 'all' }, restart: '1s' };
 
   test('says that its workers are ahead, and what to do', async () => {
     const run = await projectWith([restore], { rounds: 40 }).simulate();
@@ -99,10 +100,18 @@ describe('a sole aggregator that has lost rounds', () => {
     expect(run.of('training-finished')).toHaveLength(1);
   });
 
-  test('is reported by workers that have restarted too', async () => {
-    const restart = { at: { observe: 'member-returned' }, kill: { worker: 'all' }, restart: '1s' };
-    const run = await projectWith([restore, restart], { rounds: 40 }).simulate();
-    expect(messagesOf(run)).toMatch(/worker-00 is asked for round \d, .*begin another training/u);
+  // A second training without `privacy reset` meets workers in the same state.
+  test.each([
+    ['by default', {}],
+    ['without masks', { secureAggregation: 'off' }],
+  ])('is reported by workers that have restarted too: %s', async (_, training) => {
+    const run = await projectWith([restore, restart], { rounds: 40, ...training }).simulate();
+    expect(messagesOf(run)).toMatch(/worker-00 is asked for round \d, .*begin another training.*orrery privacy reset/u);
+  });
+
+  test('stops under a fixed threshold, and says what to do', async () => {
+    const run = await projectWith([restore, restart], { rounds: 40, secureAggregation: { threshold: 3 } }).simulate();
+    expect(run.of('training-stopped')).toMatchObject([{ reason: expect.stringMatching(/privacy reset.*folder$/u) }]);
   });
 });
 

@@ -439,8 +439,14 @@ function abandonSum(step: AggregatorStep): void {
   if (reason === undefined) {
     step.observe('sum-postponed', { round: ledger.round + 1, reason: describeTooFewWorkers(context, invited, []) });
   }
-  step.set({ secureSum: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason: reason }) });
+  const stopReason = reason !== undefined && hasMasked ? describeMaskedBefore(ledger.round + 1) : reason;
+  step.set({ secureSum: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason }) });
 }
+
+/** Workers decline so in a second training without a reset, and after their own restore or the committee's. */
+const describeMaskedBefore = (round: number): string =>
+  `workers may have masked an update for round ${round} before, and mask no second one: ` +
+  'before another training, stop each worker and run `orrery privacy reset` on its folder';
 
 /** Closes the open round without changing the model or the strategy's state. */
 function skipRound(step: AggregatorStep, reason: string, { isFailure = true } = {}): void {
