@@ -235,6 +235,17 @@ describe.each(['compose', 'kubernetes'])('the volumes of --target %s', (target) 
   const command = `deploy small.yaml --target ${target} --out net`;
   const grouped = (machines: string): string => `${command} --set machines=${machines}`;
 
+  it('stay with their nodes in a deployment of 0.5.0, which has not recorded them', async () => {
+    const project = new Project();
+    await project.run(grouped('[[worker-00,worker-01]]'));
+    project.write(record, JSON.stringify({ ...JSON.parse(project.read(record)), volumes: undefined }));
+    await expectRefusal(project, command, "no record of its nodes' volumes");
+    await expectRefusal(project, grouped('[[worker-00,client-00]]'), "no record of its nodes' volumes");
+
+    await project.run(`${grouped('[[worker-00,worker-01]]')} --set training.rounds=7`);
+    await expectRefusal(project, command, 'worker-00 was deployed with the volume');
+  });
+
   it('stay with their nodes when machines are made, changed or dissolved', async () => {
     const project = new Project();
     await project.run(grouped('[[worker-00,worker-01]]'));
