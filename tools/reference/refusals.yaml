@@ -67,6 +67,7 @@ Invitations and trainings:
   alreadyAnswered: the owner has answered for this training
   alreadyJoining: a join is under way
   badList badRoster: the changed list of trainings, or roster, would be invalid
+  catchingUp: a [restored registrar](invitations.md#restoring-the-registrar) has yet to hear from some members
   diskFailed notStored: the change could not be saved
   fixedRole: this role cannot gain or lose nodes
   invitation: the invitation is unknown or no longer valid

@@ -38,7 +38,7 @@ const nodeFiles: NodeFiles = {
   ownPathsUnder(name, list) {
     if (resultNames.includes(name)) return [];
     if (name === 'trainings') {
-      return ['inputs', 'uploads', 'results', 'declines.json', 'result.json'].map((one) => join(name, one));
+      return ['inputs', 'uploads', 'results', 'declines.json', 'result.json', 'restored'].map((one) => join(name, one));
     }
     if (name !== 'models') return undefined;
 

@@ -68,7 +68,7 @@ const prepareKeys = 'roster.prepareKeys';
 const replaceKey = 'roster.replaceKey';
 
 /** An operation that is declined for one of these reasons has changed nothing, and may succeed when it is repeated. */
-const transientDeclines = new Set(['nodeStopped', 'diskFailed', 'notStored', 'alreadyJoining']);
+const transientDeclines = new Set(['nodeStopped', 'diskFailed', 'notStored', 'alreadyJoining', 'catchingUp']);
 
 /** A simulated address only tells stewards that a node can be dialled. */
 const addressOf = (id: NodeId): Pick<RosterEntry, 'addresses'> => ({ addresses: [`/dns/${id}/tcp/4001`] });

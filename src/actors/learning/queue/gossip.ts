@@ -15,6 +15,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import { currentTrainingOf, mayHaveRun, currentTrainingNumberOf } from '../../../protocols/learning/queue/list.ts';
 import type { Inspection } from '../../../protocols/learning/queue/supervision.ts';
 import { hearNode, LoadReport } from './attendance.ts';
+import { hearSignature } from './catching-up.ts';
 import { proposeToList } from './changes.ts';
 import { trainingSourcesOf, type QueuePart, type QueueStep } from './step.ts';
 
@@ -116,6 +117,7 @@ function takeQuestion(step: QueueStep, question: Value, asker: Asker): void {
   const { peer } = asker;
   if (step.isRegistrar) {
     hearNode(step, peer, question.report, question.waiting ?? null);
+    hearSignature(step, peer, question.signature);
     // A registrar that was restored from a backup learns what it has signed since.
     const knowsMore = question.version > step.state.list.version || question.disputes === true;
     if (knowsMore && !isAsking(step, peer)) askForList(step, peer, { version: 0 }, ['takeList']);

@@ -14,6 +14,7 @@ import {
   type trainingQueueOperations,
 } from '../../../protocols/learning/training-operations.ts';
 import { declinesOf, isNodeSilent } from './attendance.ts';
+import { whyCatchingUp } from './catching-up.ts';
 import { proposeToList } from './changes.ts';
 import { reportedResults } from './peer-results.ts';
 import { listAwaitedNodes } from './registrar.ts';
@@ -76,6 +77,8 @@ function submit(step: QueueStep, input: Input<'training.submit'>, call: string):
   if (step.state.list.trainings.length === 0) {
     return step.declineWith(call, { reason: 'notStored', message: 'training 1 is not stored yet: try again' });
   }
+  const catchingUp = whyCatchingUp(step);
+  if (catchingUp !== undefined) return step.declineWith(call, catchingUp);
   step.order('queue/store', { ...input, nodes: nextNodes(step) }, ['submissionStored', call]);
 }
 

@@ -16,9 +16,10 @@ import type { StewardExtension } from '../../../authoring/actors/roster/steward.
 import { drawTrainingId, signList, verifyList } from '../../../protocols/learning/queue/acts.ts';
 import { emptyList } from '../../../protocols/learning/queue/list.ts';
 import { queueProtocol } from '../../../protocols/learning/queue/protocol.ts';
-import { resultRecord } from '../../../protocols/learning/queue/supervision.ts';
+import { restoredRecord, resultRecord } from '../../../protocols/learning/queue/supervision.ts';
 import { trainingQueueOperations } from '../../../protocols/learning/training-operations.ts';
 import { attendancePart } from './attendance.ts';
+import { catchingUpPart } from './catching-up.ts';
 import { listChangesPart } from './changes.ts';
 import { committeePart } from './committee.ts';
 import { deliveryPart } from './delivery.ts';
@@ -33,6 +34,7 @@ const state: QueueState = {
   list: emptyList,
   listChanges: [],
   decideAt: 0,
+  agreeing: null,
   polling: { dueAt: 0, failures: 0, disputes: false },
   heldQuestions: [],
   firstUnbegun: null,
@@ -49,6 +51,7 @@ const state: QueueState = {
 const parts = [
   operationsPart,
   attendancePart,
+  catchingUpPart,
   turnPart,
   peerResultsPart,
   deliveryPart,
@@ -75,5 +78,6 @@ export const trainingQueue: StewardExtension = {
   operations,
   state,
   omittedFromBackups: [resultRecord],
+  addedByRestore: { [restoredRecord]: true },
   parts: parts.map(advancingOnceJoined),
 };

@@ -26,6 +26,8 @@ export interface QueueState {
   listChanges: readonly ListChange[];
   /** The registrar decides nothing before this time, because its disk has failed. */
   decideAt: Micros;
+  /** At a restored registrar: the members that have shown that they have its list. Null once all have (catching-up.ts). */
+  agreeing: readonly NodeId[] | null;
   polling: Polling;
   /**
    * Other stewards' questions for the list. Each is answered when the list changes, or after a while (long polling).

@@ -1,8 +1,9 @@
 /** The files in which a node's steward keeps the list of trainings, why nodes declined them, and a peer's result. */
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { parseJson } from '../../../kernel/values/plain-values.ts';
+import { backupTimeName } from '../../../live/node/storage/node-folder.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { orRefuse } from '../../../platform/refused.ts';
@@ -15,6 +16,7 @@ const fileBytesMax = 64 * 1_048_576;
 const listPathIn = (folder: string): string => join(folder, 'trainings.json');
 const declinesPathIn = (folder: string): string => join(folder, 'trainings', 'declines.json');
 const resultPathIn = (folder: string): string => join(folder, 'trainings', 'result.json');
+const restoredPathIn = (folder: string): string => join(folder, 'trainings', 'restored');
 
 const StoredResult = Schema.Struct({ format: Schema.Literal(1), id: Schema.String, result: PlayResult });
 
@@ -89,4 +91,23 @@ export function readOwnResult(folder: string): OwnResult | null {
 /** Stores the result of the training that this peer finished last. Throws `FolderRefused`. */
 export function saveOwnResult(folder: string, own: OwnResult): void {
   replaceFile(resultPathIn(folder), `${JSON.stringify({ format: 1, ...own })}\n`, { flush: true });
+}
+
+/**
+ * Whether a registrar has yet to catch up after a restore. Call it before anything is stored in the folder `trainings`:
+ * no backup has that folder, so its absence shows the first start after a restore. Throws `FolderRefused`.
+ */
+export function openRestoredMark(folder: string): boolean {
+  const path = restoredPathIn(folder);
+  const isNew = !existsSync(listPathIn(folder)) && !existsSync(join(folder, backupTimeName));
+  if (!isNew && !existsSync(dirname(path))) saveRestoredMark(folder, true);
+  return existsSync(path);
+}
+
+/** Throws `FolderRefused`. */
+export function saveRestoredMark(folder: string, isRestored: boolean): void {
+  const path = restoredPathIn(folder);
+  if (!isRestored) return orRefuse('write', path, () => rmSync(path, { force: true }));
+  orRefuse('write', path, () => mkdirSync(dirname(path), { recursive: true }));
+  replaceFile(path, '', { flush: true });
 }

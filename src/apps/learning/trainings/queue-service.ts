@@ -23,6 +23,7 @@ import { isAmongPeers } from '../../../protocols/learning/queue/rules.ts';
 import {
   declinesRecord,
   listRecord,
+  restoredRecord,
   resultRecord,
   type OwnResult,
   type Decline,
@@ -33,7 +34,16 @@ import { trainingQueueOperations } from '../../../protocols/learning/training-op
 import { placingWordsFor } from './network-placing.ts';
 import { OrderExecutor } from './order-executor.ts';
 import type { Participant } from './participant.ts';
-import { readDeclines, readList, readOwnResult, saveDeclines, saveList, saveOwnResult } from './queue-records.ts';
+import {
+  openRestoredMark,
+  readDeclines,
+  readList,
+  readOwnResult,
+  saveDeclines,
+  saveList,
+  saveOwnResult,
+  saveRestoredMark,
+} from './queue-records.ts';
 import { storeDeployed } from './store-submission.ts';
 import { TrainingFiles } from './training-files.ts';
 import { TrainingLoader } from './training-loader.ts';
@@ -84,6 +94,10 @@ export class QueueService implements StewardService {
       [listRecord]: { value: this.#list, save: (list: SignedList) => this.#saveList(list) },
       [declinesRecord]: { value: readDeclines(folder), save: (declines: Decline[]) => saveDeclines(folder, declines) },
       [resultRecord]: { value: readOwnResult(folder), save: (own: OwnResult) => saveOwnResult(folder, own) },
+      [restoredRecord]: {
+        value: membership.isRegistrar && openRestoredMark(folder),
+        save: (isRestored: boolean) => saveRestoredMark(folder, isRestored),
+      },
     };
 
     const files = (this.#files = new TrainingFiles(folder, work.results ?? []));

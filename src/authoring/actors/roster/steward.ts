@@ -1,6 +1,7 @@
 /** Defines the roles of stewards (step.ts), `registrar` and `ROLE-follower`, and hands each input to their parts. */
 import type { AnyAct } from '../../../crypto/acts.ts';
 import { assert, present } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Stamp, StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { asItWas } from '../../../kernel/storage/recovery.ts';
@@ -45,6 +46,8 @@ export interface StewardExtension {
   readonly state: object;
   /** The keys of records that a restored steward lacks. */
   readonly omittedFromBackups?: readonly string[];
+  /** The records that a restore adds, by which a steward knows of it. */
+  readonly addedByRestore?: ValueMap;
   /** They advance before the roster's own parts, and their handlers replace those of the same name. */
   readonly parts: readonly StewardPart<never>[];
 }
@@ -222,7 +225,11 @@ export function defineSteward(name: string, extension?: StewardExtension): RoleD
     operations: { ...rosterOperations, ...joiningOperations, ...extension?.operations },
     knows: [],
     tasks: [],
-    recovery: { ...asItWas, omits: extension?.omittedFromBackups ?? [] },
+    recovery: {
+      ...asItWas,
+      omits: extension?.omittedFromBackups ?? [],
+      amend: ({ records, vault }) => ({ records: { ...records, ...extension?.addedByRestore }, vault }),
+    },
     ticks: true,
   });
 }

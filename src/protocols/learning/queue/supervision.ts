@@ -20,6 +20,9 @@ import type { CommitteeView } from './rules.ts';
 export const listRecord = 'trainings';
 export const declinesRecord = 'declines';
 
+/** The key of the record that is true from the restore of a registrar until it has heard from all members. */
+export const restoredRecord = 'restored';
+
 export type Decline = { readonly number: number; readonly node: NodeId; readonly reason: string };
 
 /** The supervisor calls this operation with `{ number, reason }` when its node's actor observes `site-left`. */

@@ -217,3 +217,28 @@ test.each([1, 3])('a newcomer takes over when the only site was removed (aggrega
   expect(result.findings).toEqual([]);
   expect(wordsOf(result)).toEqual(['training 1 (first): finished']);
 });
+
+const submitTwo = [
+  { ...submit('name=second'), at: '10s' },
+  { ...submit('name=third'), at: '25s' },
+];
+const changesOfThird = (result: ScenarioRun) =>
+  seen(result, 'queue-changed').filter(({ data }) => data['name'] === 'third');
+const restoreOfRegistrar = { id: 'lost', at: '8s', for: '12s', restore: { nodes: { id: 'client-00' }, down: '1s' } };
+
+test("a restored registrar that is cut off gives no training's number to another", async () => {
+  const cut = { id: 'cut', at: '19s', for: '21s', partition: [{ id: 'client-00' }, 'rest'] };
+  const result = await run({ faults: [restoreOfRegistrar, cut], operate: submitTwo });
+  expect(new Set(changesOfThird(result).map(({ data }) => data['number']))).toEqual(new Set([3]));
+  expect(result.findings).toEqual([]);
+});
+
+test.each([
+  ['restored', restoreOfRegistrar, true],
+  ['only restarted', { id: 'down', at: '20s', kill: { id: 'client-00' }, restart: '1s' }, false],
+])('a registrar that was %s knows whether to wait for an absent member', async (_, fault, waits) => {
+  const cut = { id: 'cut', at: '19s', for: '21s', partition: [{ id: 'worker-02' }, 'rest'] };
+  const result = await run({ faults: [fault, cut], operate: submitTwo });
+  expect(changesOfThird(result)[0]!.at > 40_000_000).toBe(waits);
+  expect(result.findings).toEqual([]);
+});
