@@ -44,6 +44,7 @@ const keysWithoutExample: Readonly<Record<string, readonly string[]>> = {
     'probes',
     'answers',
   ],
+  'It needs the model file of an earlier run': ['heldOutIsNew'],
   'They choose an unsafe way, to show what the default prevents': ['guarded', 'how', 'fallback'],
   'Each turns off one rule of a Flower hunt, as `rejoin` does in an example': [
     'movement',

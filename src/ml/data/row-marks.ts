@@ -1,8 +1,9 @@
 /**
  * Marks by which a later training recognises the data set of a model, also after rows were appended to it.
  *
- * A model file is shared, so each mark covers the whole data set. From a hash of a few rows, somebody who knows most of
- * their cells could work out the others.
+ * A model file is shared, so a mark covers all labels, and the features of up to 1,024 rows from the whole data set. From
+ * a hash of a few rows, somebody who knows most of their cells could work out the others. Data that the marks do not
+ * recognise may still have the model's rows, so they never show that a row is unseen.
  */
 import * as Schema from 'effect/Schema';
 import { avalanche, hashOfText, ShortHash } from '../../kernel/hashing/short-hash.ts';

@@ -33,8 +33,8 @@ export const ListedDataset = Schema.Struct({
 });
 
 /**
- * The same samples are held out under every `training.seed`. A stored model does not record which samples it was trained
- * on, so a training that continues from it under another seed could otherwise be scored on those.
+ * The same samples are held out under every `training.seed`, so that a training which continues from a stored model under
+ * another seed still has a score.
  */
 const splitSeed = 0;
 
@@ -44,12 +44,15 @@ type Arrays = Readonly<Record<string, Uint8Array>>;
 
 export interface TrainerSplit extends DatasetSplit {
   readonly findRow: RowFinder;
+  /** False if the trainer has a `test_dataset`. */
+  readonly isSplitDrawn: boolean;
 }
 
 /** The training and the test rows of a listed data set. `arrays` are attached to the reply. Throws `DatasetRefused`. */
 export function splitTrainerDataset(listed: ListedDataset, arrays: Arrays, options: OwnOptions): TrainerSplit {
   const unscaled = { ...options, features: 'raw', targets: 'raw' } as const;
-  const split = splitOwnSamples(listSamples(listed, arrays, options), unscaled, splitSeed);
+  const samples = listSamples(listed, arrays, options);
+  const split = splitOwnSamples(samples, unscaled, splitSeed);
   const findRow: RowFinder = (part, place) => {
     const rows = split[part];
     const index = 'values' in rows ? rows.values[place]! : place;
@@ -57,7 +60,7 @@ export function splitTrainerDataset(listed: ListedDataset, arrays: Arrays, optio
       ? { file: 'dataset', index }
       : { file: 'test_dataset', index: index - listed.samples };
   };
-  return { ...split, findRow };
+  return { ...split, findRow, isSplitDrawn: samples.firstTested === undefined };
 }
 
 function listSamples(listed: ListedDataset, arrays: Arrays, { predict, person, given }: OwnOptions): OwnSamples {

@@ -24,9 +24,11 @@ export type WantedStatistics = { readonly isNoised: boolean } & (
 export interface SiteStatistics {
   /** The blob of `sumAtSite`. */
   readonly packed: Uint8Array;
-  /** Whether a column identifies the persons. Otherwise each row counts as one. */
   /** The persons whose rows the sums may cover. */
   readonly persons: number;
+  /** Only for an AUC at a simulated site: see `keepHeldOut`. */
+  readonly splitMark?: number | undefined;
+  /** Whether a column identifies the persons. Otherwise each row counts as one. */
   readonly namesPersons: boolean;
   /** For the site's owner alone. It goes on from "has". */
   readonly description: string;
@@ -93,7 +95,7 @@ function readHeldOut(
   const opened = openSite(site, asTrained);
   refuseMisfits(site, asTrained, opened);
   const { samples, columns, persons, isLearnable, notes } = opened;
-  const { split, warnings: ofSplit } = keepHeldOut(opened.split, opened, asTrained);
+  const { split, splitMark, warnings: ofSplit } = keepHeldOut(opened.split, opened, asTrained);
   const warnings = [...opened.warnings, ...ofSplit];
   const rules = { policy, persons, treatsRowsSingly: wanted.isNoised };
   const complete = dropRowsWithGaps(split.test, columns, rules);
@@ -114,6 +116,7 @@ function readHeldOut(
   return {
     packed,
     persons: heldOut,
+    splitMark,
     namesPersons: persons.ids !== undefined,
     description: [description, ...notes].join(' '),
     warnings,

@@ -94,7 +94,7 @@ export const effectiveKeys: Record<string, [value: unknown, others?: object]> = 
 /** These say how data and models are read and how a trainer's process is run. The same code does that outside of every world. */
 export const keysOutsideOfWorlds = `dataset label ignore categories verbatim decimal missing predict targets features
   consentColumns person text
-  testData testLabel inputs channels imageSize colour partitionBy start drawnInBase tiedTwice
+  testData testLabel inputs channels imageSize colour partitionBy start heldOutIsNew drawnInBase tiedTwice
   trainerConfig trainerTimeout trainerAnswers`.split(/\s+/u);
 
 /** test/run/direct.test.ts has `quorum`, and test/cli/direct.test.ts the others, which need a process or a folder. */

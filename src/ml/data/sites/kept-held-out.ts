@@ -17,6 +17,8 @@ interface KeptSplit {
   readonly split: Split;
   /** What `heldOutSoFar` of a later reading is, once the site has trained on this split. */
   readonly heldOutKeys?: HeldOutKeys;
+  /** Only at a simulated site that draws held-out rows: names them, by their places among its rows. */
+  readonly splitMark?: number | undefined;
   readonly warnings: readonly string[];
 }
 
@@ -76,11 +78,20 @@ function describeLoss(rows: number, isForStart: boolean): string {
   return `It leaves ${counted(rows, 'held-out row')} out of its scores. ${cause} ${remedy}`;
 }
 
+function markSplit({ test }: Split, { samples: { labels, firstTested } }: OpenedSite): number | undefined {
+  if (firstTested !== undefined || test.length === 0) return undefined;
+  const hash = new ShortHash().begin();
+  // The labels change if the same files give other rows, as when a consent has lapsed.
+  for (const label of labels) hash.word(label);
+  for (const row of test) hash.word(row);
+  return hash.end();
+}
+
 /** Takes those rows out of the test set on which the model may have trained. They are in neither part. */
 export function keepHeldOut(split: Split, opened: OpenedSite, reading: SiteReading): KeptSplit {
   const { secret, heldOutSoFar: { inTraining } = {}, startsPersonal } = reading;
-  // A simulated site never changes.
-  if (secret === undefined) return { split, warnings: [] };
+  // A simulated site has no folder for a record, so the model's file names the split.
+  if (secret === undefined) return { split, splitMark: markSplit(split, opened), warnings: [] };
 
   const keys = Array.from(opened.samples.labels.keys(), makeKeyFinder(opened, secret));
   const keysOf = (rows: readonly number[]): Set<number> => new Set(rows.map((row) => keys[row]!));

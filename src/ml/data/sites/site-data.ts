@@ -32,6 +32,8 @@ export interface SiteParts {
   readonly testedPersons?: Uint32Array;
   /** Only at a live site: see `keepHeldOut`. */
   readonly heldOutKeys?: HeldOutKeys | undefined;
+  /** Only at a simulated site: see `keepHeldOut`. */
+  readonly splitMark?: number | undefined;
   /** Whether a column identifies the persons. Otherwise each row counts as one. */
   readonly namesPersons: boolean;
   /** Whether `test` has enough persons for its metrics to leave the site. */
@@ -129,6 +131,7 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
     train: arrange(train, chosen.train),
     test: scale(test),
     heldOutKeys: kept.heldOutKeys,
+    splitMark: kept.splitMark,
     testedPersons: Uint32Array.from(test, persons.of),
     ...(isScored && { scored: arrange(test, chosen.test) }),
     ...(persons.ids && countRowsMin(train, rules)),

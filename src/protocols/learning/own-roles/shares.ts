@@ -71,13 +71,15 @@ export function cutShares(source: ShareSource): Shares {
           return [node, { ...writeShare(cutPartyShare(all, party), places, blobs), party }];
         });
   const publicRows = writeRows(all, dealt.publicRows, blobs);
+  // A party of a vertical partition knows much of every row, and could guess the rest against a mark.
+  const { rowMarks: _rowMarks, splitMark: _splitMark, ...unmarked } = options.modelProvenance ?? {};
 
   return {
     testSamples,
     ...(publicRows !== null && { public: publicRows, publicSamples: dealt.publicRows.length }),
     ofNodes: Object.fromEntries(ofNodes),
     modelProvenance: {
-      ...options.modelProvenance,
+      ...(labelsAt === undefined ? options.modelProvenance : unmarked),
       rowList: writeRowList(raw, input, dealt, { train: all.labels.length, test: testSamples }),
     },
   };

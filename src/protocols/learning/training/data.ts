@@ -4,6 +4,7 @@ import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { hashOfText } from '../../../kernel/hashing/short-hash.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { parseJson } from '../../../kernel/values/plain-values.ts';
@@ -32,7 +33,8 @@ import {
 } from './provenance.ts';
 import type { SiteOptions, WithWay } from './site-options.ts';
 import { hasSites } from './site-shape.ts';
-import { dealSites, fittedShape, notesOnSites, makeSiteSettings } from './sites.ts';
+import { dealSites, fittedShape, markSiteSplits, notesOnSites, makeSiteSettings } from './sites.ts';
+import { mayHaveLearnedHeldOut } from './start-split.ts';
 import { loadTrainerData } from './trainer-data.ts';
 
 type RawDataOptions = WrittenData & RawStartOptions & { readonly seed: number; readonly model: unknown };
@@ -73,7 +75,8 @@ export function prepareData(
   refuseDividedPersons(raw, train, workers);
   const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
   const unit = chooseSamplesUnit(train.labels.length, workers, input);
-  return { options: { partition, ...parts, ...unit, ...provenanceOf(fitted, raw, input) }, train };
+  const splitMark = fitted.isSplitDrawn === true ? hashOfText(parts.train.blob + parts.test.blob) : undefined;
+  return { options: { partition, ...parts, ...unit, ...provenanceOf({ ...fitted, splitMark }, raw, input) }, train };
 }
 
 /** The model is fitted to a probe of the declared shape. */
@@ -89,23 +92,25 @@ function prepareSites(
     test: null,
     sites: makeSiteSettings(raw, workers, input.way),
     ...dealSites(raw, shape?.encoding, input),
-    ...provenanceOf(shape ?? {}, raw, input),
+    ...provenanceOf({ ...shape, splitMark: markSiteSplits(raw, shape?.encoding, input) }, raw, input),
   } as const;
   return { options, ...(shape && { train: shape.probe }) };
 }
 
 function provenanceOf(
-  found: Omit<LoadedParts, keyof DatasetSplit>,
+  found: Omit<LoadedParts, keyof DatasetSplit> & { readonly splitMark: number | undefined },
   raw: RawDataOptions,
   input: PrepareInput,
 ): Pick<DataOptions, 'modelProvenance'> {
-  const { encoding, misfit, askingConsent, identifying = [], consentsChangeOn, hasSameScaling, hasOtherSplit } = found;
+  const { encoding, misfit, askingConsent, identifying = [], consentsChangeOn, hasSameScaling, splitMark } = found;
   const metadata = readStartMetadata(raw, input.files) ?? {};
-  const isOfSameTable = hasSameScaling === true || hasOtherSplit === true;
+  const isOfSameTable = hasSameScaling === true || found.hasOtherSplit === true;
+  const hasOtherSplit = found.hasOtherSplit === true || mayHaveLearnedHeldOut(raw, input.files, splitMark);
   const startsOnSameRows = isOfSameTable || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(found.rowMarks && { rowMarks: found.rowMarks }),
+    ...(splitMark !== undefined && { splitMark }),
     ...(found.classNames && { classNames: found.classNames }),
     ...(misfit !== undefined && { misfit }),
     ...(askingConsent && { askingConsent }),
@@ -159,6 +164,8 @@ export interface LoadedParts extends DatasetSplit {
   /** Set only for a user's own data. */
   readonly encoding?: Encoding;
   readonly rowMarks?: RowMarks;
+  /** Whether Orrery has drawn the test set from a user's own data. */
+  readonly isSplitDrawn?: boolean;
   /** Set only for the data of a trainer, which have no encoding. */
   readonly classNames?: readonly string[];
   /** Sentences on what differs from the data of the earlier model. */
@@ -169,7 +176,7 @@ export interface LoadedParts extends DatasetSplit {
   readonly consentsChangeOn?: string | undefined;
   /** Whether the earlier model's features have the means of these training rows, which shows that they are the same. */
   readonly hasSameScaling?: boolean;
-  /** Whether the model of `start` has learned from this table under another split. */
+  /** Whether the model of `start` is known to have learned from this table under another split. */
   readonly hasOtherSplit?: boolean;
 }
 
@@ -225,8 +232,8 @@ export function loadTrainAndTest(
 ): LoadedParts {
   if (hasSites(raw)) throw new SectionRefused('this needs a data set, and sites keep their data', ['dataset']);
   if (isHeldByTrainer(raw)) {
-    const { train, test, classNames } = loadTrainerData(raw, files);
-    return { train, test, classNames };
+    const { train, test, classNames, isSplitDrawn } = loadTrainerData(raw, files);
+    return { train, test, classNames, isSplitDrawn };
   }
   requireFittingWords(raw);
   const definition = present(findDataset(raw.dataset, readingOptionsOf(raw, files)), `dataset ${raw.dataset}`);
@@ -250,8 +257,8 @@ export function loadTrainAndTest(
       (isStartInDoubt && isStartOfOtherSplit(raw, { files, gunzip }, samples.identifying ?? []));
     return {
       ...fitted,
-      // A party of a vertical partition knows much of every row, and could guess the rest against a mark.
-      ...(raw.partition !== 'vertical' && { rowMarks: markRows(samples, raw.seed) }),
+      rowMarks: markRows(samples, raw.seed),
+      isSplitDrawn: samples.firstTested === undefined,
       identifying: samples.identifying,
       ...(askingConsent && { askingConsent }),
       consentsChangeOn,

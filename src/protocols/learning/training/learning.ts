@@ -48,6 +48,9 @@ export const learningOptionFields = {
   start: withDefault(Start, 'drawn').annotateKey(
     about('The first weights: drawn from the training seed, or those of a .safetensors file.'),
   ),
+  heldOutIsNew: Schema.optionalKey(Schema.Boolean).annotateKey(
+    about('States that the model of start has learned none of the held-out rows, where Orrery cannot tell.'),
+  ),
   drawnInBase: Schema.optionalKey(Schema.Literal(true)).annotateKey(
     about(
       'Only in stored scenarios, whose weights lack the frozen tensors that were drawn at random. Do not write it.',

@@ -24,6 +24,8 @@ export const provenanceMetadataKeys = {
   seed: 'orrery.seed',
   /** The `RowMarks` of a user's data set. They have no noise and cannot be erased, so `privacy` and `consent` omit them. */
   rows: 'orrery.rows',
+  /** One hash of all data and of their split (start-split.ts). It is omitted likewise, and if the model has no score. */
+  split: 'orrery.split',
   /**
    * Present if the model has learned from real persons' data, in this training or an earlier one: from a site's data,
    * or from *enrolled* rows, which `orrery privacy enrol` stores at a deployed worker.
@@ -56,6 +58,8 @@ export const deployedMetadataKeys = {
 export type SectionProvenance = {
   readonly encoding?: string;
   readonly rowMarks?: RowMarks;
+  /** Names the data and their split, if Orrery has drawn that. */
+  readonly splitMark?: number;
   /** The names that a trainer has for the classes of its own data set. */
   readonly classNames?: readonly string[];
   /** Why the data could not be matched to the model that the training starts from. */
@@ -120,8 +124,10 @@ export function buildMetadata(section: TrainedSection): Metadata {
     seed = defaultTrainingSeed,
     modelProvenance = {},
   } = section;
-  const { encoding, rowMarks, hasOtherSplit, startsPersonal = false } = modelProvenance;
-  const marksRows = rowMarks !== undefined && (privacy ?? consent) === undefined;
+  const { encoding, rowMarks, splitMark, hasOtherSplit, startsPersonal = false } = modelProvenance;
+  const mayMark = (privacy ?? consent) === undefined;
+  const marksRows = mayMark && rowMarks !== undefined;
+  const marksSplit = mayMark && splitMark !== undefined && hasOtherSplit !== true;
   // A stored section has its keys in another order, which must not change the file.
   const rows = marksRows && {
     count: rowMarks.count,
@@ -139,6 +145,7 @@ export function buildMetadata(section: TrainedSection): Metadata {
       encoding !== undefined &&
       seed !== defaultTrainingSeed && { [provenanceMetadataKeys.seed]: String(seed) }),
     ...(rows && { [provenanceMetadataKeys.rows]: JSON.stringify(rows) }),
+    ...(marksSplit && { [provenanceMetadataKeys.split]: String(splitMark) }),
     ...((startsPersonal || consent?.rows === 'enrolled' || dataset === 'sites') && {
       [provenanceMetadataKeys.personal]: 'true',
     }),
@@ -191,7 +198,7 @@ export function resumePathsIn(
   };
 }
 
-export type RawStartOptions = { readonly start?: string; readonly resume?: string };
+export type RawStartOptions = { readonly start?: string; readonly resume?: string; readonly heldOutIsNew?: boolean };
 
 /** The metadata of the model that a training starts from, if any. The reader of its weights reports a bad file. */
 export function readStartMetadata(

@@ -12,6 +12,7 @@ import { hasText, unpackTexts } from '../../../ml/data/texts.ts';
 import type { RecordedSplit } from './checkpoint-file.ts';
 import { hasOtherTable, type SectionProvenance } from './provenance.ts';
 import { siteDataOf, type SiteOptions } from './site-options.ts';
+import { heldOutIsNewAdvice } from './start-split.ts';
 
 /** What a prepared section says of its data. */
 export interface SplitOptions {
@@ -91,4 +92,4 @@ export const hasOtherSplit = (section: ValueMap): boolean =>
 
 export const whyUnscored = 'the earlier run may have trained on rows that this run holds out';
 
-export const otherSplitWarning = `The model has no held-out score, because ${whyUnscored}. For a score, keep the earlier split, or train without resume and start.`;
+export const otherSplitWarning = `The model has no held-out score, because ${whyUnscored}. For a score, keep the earlier split, or train without resume and start. ${heldOutIsNewAdvice}`;

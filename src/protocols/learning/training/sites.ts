@@ -8,6 +8,7 @@ import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { consentDateIn } from '../../../kernel/consent-date.ts';
+import { hashOfText, ShortHash } from '../../../kernel/hashing/short-hash.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
@@ -256,6 +257,8 @@ export function readOneSite(
 
 interface SimulatedSite {
   readonly name: string;
+  /** Its packed files. Undefined where the trainer reads the data. */
+  readonly bytes?: Uint8Array;
   /** Undefined if the site has no policy.yaml. */
   readonly policy: SitePolicy | undefined;
   /** Undefined where the trainer reads the data. */
@@ -309,7 +312,7 @@ function simulatedSites(
     const ports = { ...input, at: date, siteName: nameOfSite(raw, index) };
     const policy = policies?.find(({ name }) => name === site.name)?.policy;
     const parts = refusalOf(policy) ?? readOneSite(raw, encoding, site, policy ?? defaultPolicy, ports, wanted);
-    return { name: site.name, policy, parts };
+    return { name: site.name, bytes: site.bytes, policy, parts };
   });
   lastRead.set(bytes, { key, sites });
   return sites;
@@ -375,6 +378,16 @@ export function dealSites(
     return [worker, { ...data, ...(policy && { policy }) }] as const;
   });
   return { ofNodes: Object.fromEntries(entries) };
+}
+
+/** One hash of the files and the splits of all simulated sites that draw held-out rows. Undefined if none does. */
+export function markSiteSplits(raw: RawOptions, encoding: Encoding | undefined, input: Files): number | undefined {
+  const marks = (simulatedSites(raw, encoding, input) ?? []).flatMap(({ bytes, parts }) => {
+    if (bytes === undefined || parts instanceof SiteRefused || parts?.splitMark === undefined) return [];
+    const view = new DataView(bytes.buffer, bytes.byteOffset);
+    return new ShortHash().begin().bytes(view, 0, bytes.length).number(parts.splitMark).end();
+  });
+  return marks.length === 0 ? undefined : hashOfText(marks.join());
 }
 
 /** Describes the data of a site, in words that continue "This site has". */

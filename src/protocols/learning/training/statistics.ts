@@ -25,6 +25,7 @@ import { isFlower } from './flower.ts';
 import type { LearningOptions } from './learning.ts';
 import { readStartMetadata, provenanceMetadataKeys, type RawStartOptions } from './provenance.ts';
 import { declaredEncoding, formatOf, hasSites, type RawSiteOptions } from './site-shape.ts';
+import { heldOutIsNewAdvice } from './start-split.ts';
 
 export const statisticsOptionFields = {
   statistics: Schema.optionalKey(Schema.Literals(['columns', 'auc'])).annotateKey({
@@ -238,6 +239,10 @@ export function wantedStatistics(
 function modelOf(wanted: WantedStatistics, { model, start, modelProvenance }: LearningOptions): StatisticsModel {
   if (wanted.of === 'columns') return { name: 'statistics', ...wanted };
 
+  if (modelProvenance?.hasOtherSplit === true) {
+    const why = 'Orrery cannot show that the sites hold out the same rows as when this model was trained';
+    refuse(`${why}, so its AUC could be too high. ${heldOutIsNewAdvice}`, 'start');
+  }
   const classNames = present(parseEncoding(modelProvenance?.encoding), 'the encoding of sites').outputs;
   const weights = present(start, 'the weights of a scored model');
   return { name: 'statistics', ...wanted, scored: model as DataModel, weights, classNames };

@@ -214,3 +214,13 @@ test.each([[[]], [[3]], [[0, 1, 2, 3]]])('a job on the columns %j takes the time
     expect(estimate(on, cutPartyShare(images, party), party)).toBe(estimate(on, images));
   }
 });
+
+test.each([
+  ['vertical', null],
+  ['iid', ['orrery.rows', 'orrery.split']],
+])('under the partition %s, the model file has these marks of its rows: %j', async (partition, marks) => {
+  const start = (node) => deliver(node, { round: 1, weights: node.options.training.firstWeights });
+  const { run } = await runVertical({ ...atNode('party-00', start), testers: ['party'] }, { partition });
+  const file = new TextDecoder().decode(run.execution.outcome.modelFile);
+  expect(file.match(/orrery\.(?:rows|split)/gu)?.sort() ?? null).toEqual(marks);
+});

@@ -63,9 +63,22 @@ const visits = makeTable(120)
   .map((line, row) => `${row === 0 ? 'patient_id' : `p${row % 40}`},${line}`)
   .join('\n');
 
+const [header, ...tableRows] = makeTable(100).split('\n');
+/** Every place keeps its label. */
+const reordered = [header, ...tableRows.slice(2), ...tableRows.slice(0, 2)].join('\n');
+const ofAuc = { statistics: 'auc', rounds: undefined, localEpochs: undefined };
+const asCategories = { ignore: ['a'], categories: ['b'] };
+
 test.each<[string, object, object, boolean]>([
   ['the same split', { seed: 5 }, { seed: 5 }, true],
-  ['a table of other rows', { dataset: 'csv:other.csv' }, {}, true],
+  ['a table of other rows', { dataset: 'csv:other.csv' }, {}, false],
+  ['a table of other rows, with heldOutIsNew', { dataset: 'csv:other.csv' }, { heldOutIsNew: true }, true],
+  ['another seed, with heldOutIsNew', {}, { seed: 5, heldOutIsNew: true }, false],
+  ['the table before it was reordered', {}, { dataset: 'csv:reordered.csv' }, false],
+  ['the table before it lost a row', {}, { dataset: 'csv:shortened.csv' }, false],
+  ['the table before a cell was corrected', {}, { dataset: 'csv:corrected.csv' }, false],
+  ['categories before they were reordered', asCategories, { ...asCategories, dataset: 'csv:reordered.csv' }, false],
+  ['a private training', { privacy: { mechanism: 'dp-sgd', epsilon: 50 } }, { dataset: 'csv:grown.csv' }, false],
   ['the default seed', {}, { seed: 5 }, false],
   ['a seed of its own', { seed: 5 }, {}, false],
   ['the table before it grew', {}, { dataset: 'csv:grown.csv' }, false],
@@ -83,10 +96,30 @@ test.each<[string, object, object, boolean]>([
   project.write('other.csv', makeTable(100, 500));
   project.write('visits.csv', visits);
   project.write('grown.csv', makeTable(130));
+  project.write('reordered.csv', reordered);
+  project.write('shortened.csv', makeTable(99, 1));
+  project.write('corrected.csv', makeTable(130).replace('\n0,0,', '\n1,0,'));
   await project.run('first', before);
   await project.run('second', { ...now, start: 'first/model.safetensors' });
   expect('evaluation' in project.readJson('second/metrics.json')).toBe(isScored);
   expect(hasColumn(project, 'second', 'accuracy')).toBe(isScored);
+});
+
+test('simulated sites score the model of start only while they hold out the same rows', async () => {
+  const project = new ResumedProject({ ...atSites, rounds: 1 });
+  await project.run('first', {});
+  const start = 'first/model.safetensors';
+  const findScores = async (out: string, keys: object = {}): Promise<boolean[]> => {
+    await project.run(out, { start, ...keys });
+    const auc = await project.attempt(`${out}-auc`, { start, ...keys, ...ofAuc });
+    expect(auc.stderr.includes('heldOutIsNew')).toBe(auc.exitCode !== 0);
+    return ['evaluation' in project.readJson(`${out}/metrics.json`), auc.exitCode === 0];
+  };
+
+  expect(await findScores('same')).toEqual([true, true]);
+  project.write('sites/site-0/rows.csv', reordered);
+  expect(await findScores('edited')).toEqual([false, false]);
+  expect(await findScores('stated', { heldOutIsNew: true })).toEqual([true, true]);
 });
 
 test('a model that has no score passes that on, and a private model has no marks of its rows', async () => {
@@ -98,7 +131,7 @@ test('a model that has no score passes that on, and a private model has no marks
   expect(project.readJson('third/metrics.json')).not.toHaveProperty('evaluation');
 
   await project.run('private', { privacy: { mechanism: 'dp-sgd', epsilon: 50 } });
-  const hasMarks = (run: string): boolean => project.read(`${run}/model.safetensors`).includes('orrery.rows');
+  const hasMarks = (run: string): boolean => /orrery\.(?:rows|split)/u.test(project.read(`${run}/model.safetensors`));
   expect([hasMarks('first'), hasMarks('private')]).toEqual([true, false]);
 });
 

@@ -136,6 +136,6 @@ test.each([
   const project = fourSites();
   await train(project);
   project.write('sites/site-0/policy.yaml', policy);
-  expect((await statisticsOf(project, ...changes)).sites).toBe(3);
+  expect((await statisticsOf(project, ...changes, 'training.heldOutIsNew=true')).sites).toBe(3);
   expect((await project.events('site-refused')).join()).toContain(reason.replaceAll('"', '\\"'));
 });

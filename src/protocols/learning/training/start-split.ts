@@ -1,0 +1,41 @@
+/**
+ * Decides whether a training with `start` may score its model. It may if Orrery can show that the rows which it holds
+ * out are those that the earlier training held out. Any other table may be an edited copy of the earlier one, and only
+ * hashes of single rows could tell, which a shared model file must not have.
+ */
+import type { PrepareInput } from '../../../authoring/protocols/define.ts';
+import { isHeldByTrainer } from '../../../ml/data/trainer-dataset.ts';
+import type { Metadata } from '../../../ml/models/safetensors.ts';
+import {
+  encodingIn,
+  isPersonal,
+  provenanceMetadataKeys,
+  readStartMetadata,
+  type RawStartOptions,
+} from './provenance.ts';
+
+/** A built-in data set has one split. Of a file that Orrery has not trained, nothing is known. */
+function hasLearnedOwnData(metadata: Metadata): boolean {
+  if (encodingIn(metadata) !== undefined || isPersonal(metadata)) return true;
+  const dataset = metadata[provenanceMetadataKeys.dataset];
+  return provenanceMetadataKeys.model in metadata && (dataset === undefined || isHeldByTrainer({ dataset }));
+}
+
+/**
+ * Whether the model of `start` may have learned rows that this training holds out. `splitMark` names the data and the
+ * split that Orrery has drawn of them. It is undefined if the user gives the test data.
+ */
+export function mayHaveLearnedHeldOut(
+  raw: RawStartOptions,
+  files: PrepareInput['files'],
+  splitMark: number | undefined,
+): boolean {
+  // A checkpoint records its split more exactly (resumed-split.ts).
+  if (splitMark === undefined || raw.resume !== undefined || raw.heldOutIsNew === true) return false;
+  const metadata = readStartMetadata(raw, files) ?? {};
+  return hasLearnedOwnData(metadata) && metadata[provenanceMetadataKeys.split] !== String(splitMark);
+}
+
+/** What a user can do about a score that is withheld for that reason. */
+export const heldOutIsNewAdvice =
+  'If the model of start has learned none of the held-out rows, write heldOutIsNew: true beside start.';
