@@ -5,7 +5,7 @@ const seeds = Array.from({ length: 100 }, (_, index) => index);
 
 test.each([
   [undefined, [3, 8, 1]],
-  ['1', [100, 40, 5]],
+  ['1', [100, 16, 2]],
 ])('with ORRERY_TEST_ALL=%s, a sample and two sweeps have %j cases', (all, counts) => {
   vi.stubEnv('ORRERY_TEST_ALL', all);
   onTestFinished(() => void vi.unstubAllEnvs());

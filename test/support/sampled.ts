@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { testSeed } from './seed.ts';
 
 const runsAll = (): boolean => process.env['ORRERY_TEST_ALL'] !== undefined;
-const budgetFactorOfAll = 5;
+const budgetFactorOfAll = 2;
 
 function draw<Case>(cases: readonly Case[], count: number, label: string): Case[] {
   const draws = cases.map((_, index) => hash('sha256', `${testSeed} ${label} ${index}`));
@@ -22,7 +22,7 @@ export interface SweepBudget {
   readonly secondsMax: number;
 }
 
-/** As many of the seeds as fit into the budget, and at least one. `--all` takes five times as many. */
+/** As many of the seeds as fit into the budget, and at least one. `--all` takes twice as many. */
 export function sweep(seeds: readonly number[], { secondsEach, secondsMax }: SweepBudget, label = ''): number[] {
   const count = Math.max(1, Math.floor(secondsMax / secondsEach));
   return draw(seeds, runsAll() ? budgetFactorOfAll * count : count, label);

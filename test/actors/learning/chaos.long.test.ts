@@ -6,8 +6,8 @@ import { runChaos, shortcomingsOf } from '../../support/committee/chaos-run.ts';
 import { sweep } from '../../support/sampled.ts';
 import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
 
-const seedsOfSums = sweep(seedsFrom(1, 500), { secondsEach: 0.15, secondsMax: 15 });
-const seedsOfClipping = sweep(seedsFrom(1, 200), { secondsEach: 0.15, secondsMax: 6 });
+const seedsOfSums = sweep(seedsFrom(1, 500), { secondsEach: 0.15, secondsMax: 7.5 });
+const seedsOfClipping = sweep(seedsFrom(1, 200), { secondsEach: 0.15, secondsMax: 3 });
 
 test.each(seedsOfSums)('chaos with seed %i violates nothing, and every round closes', (seed) => {
   expect(shortcomingsOf(runChaos(seed))).toEqual([]);

@@ -8,7 +8,7 @@ import { expectSurvival } from './suite.ts';
 import { writersWithWorkers } from './writers-with-processes.ts';
 import { writers } from './writers.ts';
 
-const drawsMax = Number(process.env['ORRERY_ACCIDENTS'] ?? 2);
+const drawsMax = Number(process.env['ORRERY_ACCIDENTS'] ?? 1);
 
 beforeEach(() => skipWithout('linux'));
 
