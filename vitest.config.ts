@@ -6,8 +6,10 @@
  * must restore any state that it changes.
  */
 import { readFileSync } from 'node:fs';
+import { delimiter } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { pythonStartFolder } from './test/support/python.ts';
 import { entrySources } from './test/support/releases/entry-sources.ts';
 import { testSeed } from './test/support/seed.ts';
 import { testFiles } from './test/tiers/files.ts';
@@ -60,8 +62,12 @@ export default defineConfig({
       find: new RegExp(`^${name}$`, 'u'),
       replacement: fileURLToPath(url),
     })),
-    // How much of a failure's story is found depends on the machine's speed, so tests of it set their own time.
-    env: { ORRERY_TEST_SEED: String(testSeed), ORRERY_STORY_SECONDS: '0' },
+    env: {
+      ORRERY_TEST_SEED: String(testSeed),
+      // How much of a failure's story is found depends on the machine's speed, so tests of it set their own time.
+      ORRERY_STORY_SECONDS: '0',
+      PYTHONPATH: [pythonStartFolder, process.env['PYTHONPATH'] ?? []].flat().join(delimiter),
+    },
     globalSetup: ['test/tiers/made-once.ts'],
     setupFiles: ['test/tiers/setup.ts'],
     maxWorkers: 2,

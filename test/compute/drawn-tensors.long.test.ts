@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { SiteProject } from '../support/learning/site-project.ts';
 import { TrainerProject } from '../support/learning/trainer-project.ts';
-import { needs, python } from '../support/python.ts';
+import { needs, python, pythonEnvironment } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const storedFolder = join(repositoryRoot, 'test/compatibility/stored/drawn-tensors');
@@ -20,8 +20,12 @@ class DrawnProject extends TrainerProject {
   }
 
   python(...words: string[]): string {
-    const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
-    return execFileSync(python, ['-B', ...words], { cwd: this.folder, env, encoding: 'utf8', stdio: 'pipe' });
+    return execFileSync(python, ['-B', ...words], {
+      cwd: this.folder,
+      env: pythonEnvironment,
+      encoding: 'utf8',
+      stdio: 'pipe',
+    });
   }
 
   load(...words: string[]) {

@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { patients, SiteProject, tableSites } from '../support/learning/site-project.ts';
-import { needs, python, withoutCollection } from '../support/python.ts';
-import { repositoryRoot } from '../tidy/sources.ts';
+import { needs, python, pythonEnvironment, withoutCollection } from '../support/python.ts';
 
 const modelOf = ({ folder }: SiteProject) => readSafetensors(readFileSync(join(folder, 'run/model.safetensors')));
 
@@ -119,8 +118,7 @@ test('the template lora tunes distilgpt2, and peft loads the result (needs Huggi
   );
   // Six layers have matrices of 8 × 768 and 2,304 × 8.
   expect(await sentBytes(project)).toEqual(sizesOf(6 * 8 * (768 + 2_304)));
-  const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
-  const options = { cwd: project.folder, env, encoding: 'utf8', stdio: 'pipe' } as const;
+  const options = { cwd: project.folder, env: pythonEnvironment, encoding: 'utf8', stdio: 'pipe' } as const;
   const printed = execFileSync(python, ['-B', '-c', withPeft], options);
   expect(printed).toMatch(/^The patient./u);
   const { digest, before, after } = JSON.parse(printed.trim().split('\n').at(-1)!);

@@ -6,8 +6,7 @@ import { expect, test } from 'vitest';
 import { readFiles } from '../docs/examples.ts';
 import { readGuide } from '../docs/reader.ts';
 import { SiteProject } from '../support/learning/site-project.ts';
-import { needs, python } from '../support/python.ts';
-import { repositoryRoot } from '../tidy/sources.ts';
+import { needs, python, pythonEnvironment } from '../support/python.ts';
 
 const fileName = 'code_alpaca_2k.json';
 const path = process.env['ORRERY_DATA']
@@ -71,8 +70,7 @@ test.skipIf(path === undefined)(
     expect(run, run.stderr).toMatchObject({ verdict: 'pass' });
     expect(run.stderr).not.toContain('left out');
 
-    const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
-    const options = { cwd: project.folder, env, encoding: 'utf8', stdio: 'pipe' } as const;
+    const options = { cwd: project.folder, env: pythonEnvironment, encoding: 'utf8', stdio: 'pipe' } as const;
     execFileSync(python, ['-B', '-c', saveAdapter], options);
     const plainLoop = join(import.meta.dirname, 'instructions/plain_loop.py');
     const { tokens, before, after } = JSON.parse(execFileSync(python, ['-B', plainLoop, String(tokensMax)], options));

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { epsilonOf } from '../../src/protocols/personal-data/budget.ts';
 import { patients, SiteProject, tableSites } from '../support/learning/site-project.ts';
-import { needs, python, withoutCollection } from '../support/python.ts';
-import { repositoryRoot } from '../tidy/sources.ts';
+import { needs, python, pythonEnvironment, withoutCollection } from '../support/python.ts';
 
 const inBothLoops = (words: string): unknown[] => [expect.stringContaining(words), expect.stringContaining(words)];
 const warnings = {
@@ -21,10 +20,9 @@ const warnings = {
 
 test('clipping, noise, sampling and ε are those of Opacus, and unsound loops are refused', (context) => {
   needs(context, 'opacus');
-  const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
   const script = join(import.meta.dirname, 'opacus-checks.py');
   const words = ['-B', '-c', `${withoutCollection}; import runpy, sys; runpy.run_path(sys.argv[1])`, script];
-  const found = JSON.parse(execFileSync(python, words, { env, encoding: 'utf8', stdio: 'pipe' }));
+  const found = JSON.parse(execFileSync(python, words, { env: pythonEnvironment, encoding: 'utf8', stdio: 'pipe' }));
   expect(Math.max(...found.fromOpacus)).toBeLessThan(1e-5);
   expect(Math.max(...found.weightedFromPyTorch, ...found.singleFromPyTorch)).toBeLessThan(1e-5);
   expect(found.singleAccuracies[0]).toBe(found.singleAccuracies[1]);

@@ -6,7 +6,7 @@ import { deliver, job, Vector } from 'orrery/ml';
 import { beforeEach, expect, test } from 'vitest';
 import { first, runOwnJobs, tensorsIn } from '../actors/learning/own-roles/runs.ts';
 import { TrainerProject } from '../support/learning/trainer-project.ts';
-import { needs, python } from '../support/python.ts';
+import { needs, python, pythonEnvironment } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 beforeEach((context) => needs(context, 'torch'));
@@ -35,8 +35,11 @@ class TiedProject extends TrainerProject {
 /** Compares the model in each folder with a plain loop of so many steps. */
 function expectPlain(project: TiedProject, stepsByFolder: Record<string, number>): void {
   const words = Object.entries(stepsByFolder).map(([folder, steps]) => `${folder}/model.safetensors:${steps}`);
-  const env = { ...process.env, PYTHONPATH: join(repositoryRoot, 'sdk/python') };
-  const printed = execFileSync(python, ['-B', 'compare.py', ...words], { cwd: project.folder, env, encoding: 'utf8' });
+  const printed = execFileSync(python, ['-B', 'compare.py', ...words], {
+    cwd: project.folder,
+    env: pythonEnvironment,
+    encoding: 'utf8',
+  });
   expect(JSON.parse(printed)).toEqual(words.map(() => expect.closeTo(0, 4)));
 }
 

@@ -9,7 +9,7 @@ import { streamOf } from '../../../src/ml/streams.ts';
 import { findSection } from '../../docs/sections.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
-import { needs, python } from '../../support/python.ts';
+import { needs, python, pythonPathWith } from '../../support/python.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { canHide, HiddenMachine } from './hidden-machines.ts';
@@ -72,7 +72,7 @@ function machines() {
     NODE: process.execPath,
     PACKAGE: installed,
     PATH: `${dirname(interpreter)}:${process.env['PATH']}`,
-    PYTHONPATH: join(installed, 'sdk/python'),
+    PYTHONPATH: pythonPathWith(join(installed, 'sdk/python')),
     ORRERY_NODE_LOG: 'json',
   };
   const [hub, ...sites] = ['hub', 'north', 'south', 'east', 'west'].map(

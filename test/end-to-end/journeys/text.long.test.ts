@@ -10,7 +10,7 @@ import { readGuide } from '../../docs/reader.ts';
 import { patiently } from '../../support/patience.ts';
 import { skipWithout } from '../../support/platform.ts';
 import { freeRange } from '../../support/ports.ts';
-import { needs, python } from '../../support/python.ts';
+import { needs, python, pythonStartFolder } from '../../support/python.ts';
 import { machines, startHub } from './hub.ts';
 import { prepareUsers, type User } from './user.ts';
 
@@ -30,7 +30,7 @@ function createUser(): User {
 }
 
 function inPython({ folder }: User, ...words: string[]) {
-  const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: '' };
+  const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: pythonStartFolder };
   const line = ['-B', join(import.meta.dirname, 'text.py'), ...words];
   return JSON.parse(execFileSync(python, line, { cwd: folder, env, encoding: 'utf8', stdio: 'pipe' }));
 }

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { assert, expect, onTestFinished, vi } from 'vitest';
 import { patiently } from '../../support/patience.ts';
+import { pythonStartFolder } from '../../support/python.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { sharedInstallation } from '../deployed/packed-package.ts';
 import { ended, type Ended, type Started } from '../orrery-process.ts';
@@ -54,7 +55,8 @@ export class User {
   }
 
   get #environment(): NodeJS.ProcessEnv {
-    return { PATH: process.env['PATH'], HOME: this.folder, TMPDIR: tmpdir(), ...this.variables };
+    const ofMachine = { PATH: process.env['PATH'], PYTHONPATH: pythonStartFolder, TMPDIR: tmpdir() };
+    return { ...ofMachine, HOME: this.folder, ...this.variables };
   }
 
   /** Starts a command in a process of its own. */

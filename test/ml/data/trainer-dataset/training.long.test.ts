@@ -7,10 +7,9 @@ import Papa from 'papaparse';
 import { beforeEach, expect, test } from 'vitest';
 import { distanceOf, weightsOf } from '../../../actors/learning/own-roles/runs.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
-import { needs, python } from '../../../support/python.ts';
+import { needs, python, pythonEnvironment } from '../../../support/python.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
-const environment = { ...process.env, PYTHONPATH: join(import.meta.dirname, '../../../../sdk/python') };
 const trainer = `"${python}" kinds.py`;
 
 const withStrategy = { trainer: `${trainer} strategy`, strategy: 'trainer' };
@@ -42,7 +41,7 @@ async function train(...parts: Parameters<typeof scenarioOf>) {
 
 test('each kind of data set is listed, read or refused (needs PyTorch)', () => {
   const script = join(import.meta.dirname, 'listing_test.py');
-  const { status, stderr } = spawnSync(python, ['-B', script], { env: environment, encoding: 'utf8' });
+  const { status, stderr } = spawnSync(python, ['-B', script], { env: pythonEnvironment, encoding: 'utf8' });
   expect(status, stderr).toBe(0);
 });
 
@@ -64,7 +63,7 @@ async function study(name: string, training: object, byClient: string): Promise<
 }
 
 test('under every partition, it scores as the same rows do as arrays (needs PyTorch)', async () => {
-  execFileSync(python, ['kinds.py', 'write'], { cwd: folder, env: environment });
+  execFileSync(python, ['kinds.py', 'write'], { cwd: folder, env: pythonEnvironment });
   const asArrays = { dataset: 'numpy:rows.npz', features: 'raw', partitionBy: 'clients.npy' };
   const own = await study('own', withStrategy, 'files');
   expect(own).toEqual(
