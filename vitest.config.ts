@@ -16,6 +16,7 @@ import { testFiles } from './test/tiers/files.ts';
 import { CountingReporter } from './test/tiers/reporter.ts';
 import { SeededSequencer } from './test/tiers/sequencer.ts';
 import { isLong } from './test/tiers/tiers.ts';
+import { findWorkerGroup } from './test/tiers/workers.ts';
 
 const list = process.env['ORRERY_TEST_LIST'];
 const files = list === undefined ? testFiles() : readFileSync(list, 'utf8').split('\n');
@@ -44,14 +45,24 @@ const loadedByNode = {
 // No test is about speed, so this limit only ends what hangs, also on a busy machine.
 const timeoutMs = 600_000;
 
+/** The files without a group have a process each. They come first, because the costliest files are among them. */
+const longProjects = [...Map.groupBy(plain.filter(isLong), findWorkerGroup)]
+  .toSorted(([a = ''], [b = '']) => a.localeCompare(b))
+  .map(([group, include]) => ({
+    extends: true as const,
+    test: {
+      name: group === undefined ? 'long' : `long ${group}`,
+      include,
+      isolate: group === undefined,
+      testTimeout: 2 * timeoutMs,
+      ...loadedByNode,
+    },
+  }));
+
 export default defineConfig({
   test: {
     projects: [
-      // Each long file has a process of its own, because some measure its memory.
-      {
-        extends: true,
-        test: { name: 'long', include: plain.filter(isLong), testTimeout: 2 * timeoutMs, ...loadedByNode },
-      },
+      ...longProjects,
       { extends: true, test: { name: 'mocked', include: mocked, testTimeout: 2 * timeoutMs } },
       {
         extends: true,

@@ -13,6 +13,7 @@ import { ciSecondsMax } from './tiers/plan.ts';
 const scripts = [
   'test/run.ts',
   'test/support/seed.ts',
+  'test/support/python.ts',
   'test/support/own-package.ts',
   'test/support/releases/entry-sources.ts',
   ...['finding', 'import-graph', 'sources', 'syntax'].map((name) => `test/tidy/${name}.ts`),
