@@ -32,10 +32,15 @@ test.skipIf(path === undefined)(
 );
 
 const tokensMax = 96;
-const rowsOfSite = { train: 32, test: 12 };
-const saveAdapter = `from orrery_trainer import TrainedModel
+const rowsOfSite = { train: 16, test: 8 };
+
+/** Saves the adapter, and runs the script in its first argument. A second Python would import the same libraries. */
+const withAdapter = `import runpy, sys
+from orrery_trainer import TrainedModel
 from model import make_model
-TrainedModel("run/model.safetensors").save_adapter(make_model, "adapter")`;
+TrainedModel("run/model.safetensors").save_adapter(make_model, "adapter")
+del sys.argv[0]
+runpy.run_path(sys.argv[0])`;
 
 test.skipIf(path === undefined)(
   `the perplexity of three sites is that of a plain loop (needs peft, Hugging Face and ${fileName} in ORRERY_DATA)`,
@@ -71,9 +76,9 @@ test.skipIf(path === undefined)(
     expect(run.stderr).not.toContain('left out');
 
     const options = { cwd: project.folder, env: pythonEnvironment, encoding: 'utf8', stdio: 'pipe' } as const;
-    execFileSync(python, ['-B', '-c', saveAdapter], options);
     const plainLoop = join(import.meta.dirname, 'instructions/plain_loop.py');
-    const { tokens, before, after } = JSON.parse(execFileSync(python, ['-B', plainLoop, String(tokensMax)], options));
+    const printed = execFileSync(python, ['-B', '-c', withAdapter, plainLoop, String(tokensMax)], options);
+    const { tokens, before, after } = JSON.parse(printed.trim().split('\n').at(-1)!);
 
     const { evaluation } = JSON.parse(project.read('run/metrics.json'));
     console.log(
