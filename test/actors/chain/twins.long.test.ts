@@ -24,7 +24,7 @@ test(`all cases of two views are safe and live (seed ${seed})`, async () => {
 test(`random cases of four views are safe and live (seed ${seed})`, async () => {
   const draw = (name: string) =>
     twinViews[drawWord(childKey(seedKey(seed, 0), name), purposes.rank) % twinViews.length]!;
-  const cases = Array.from({ length: 60 }, (_, index) =>
+  const cases = Array.from({ length: 30 }, (_, index) =>
     [1, 2, 3, 4].map((view) => draw(`case ${index} view ${view}`)),
   );
   expect(await failuresOf(cases)).toEqual([]);

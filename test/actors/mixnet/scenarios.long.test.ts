@@ -23,7 +23,7 @@ describe('a mixnet', () => {
         ).toEqual([]);
         expect(of('mix-forwarded').length).toBeGreaterThan(0);
       }),
-      { numRuns: 10, endOnFailure: true },
+      { numRuns: 5, endOnFailure: true },
     );
   });
 

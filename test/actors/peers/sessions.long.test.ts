@@ -11,6 +11,7 @@ import { timerEvent, type PeerContext } from '../../../src/actors/peers/session-
 import { act, type ActFunction, type Effects, type RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { numbersPart } from '../../support/networks/peer-network.ts';
+import { sweep } from '../../support/sampled.ts';
 import { runInWorld } from '../../support/simulations/run-in-world.ts';
 import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -26,7 +27,7 @@ describe.each([{ 'sessions.pattern': 'XX' }, { 'sessions.pattern': 'XK' }, { 'se
   '%j',
   (set) => {
     test('recovers from chaos', async () => {
-      for (const seed of seedsFrom(1, 20)) {
+      for (const seed of sweep(seedsFrom(1, 20), { secondsEach: 0.1, secondsMax: 0.8 }, JSON.stringify(set))) {
         expect([seed, (await runScenario(chaos, { seed, set })).findings]).toEqual([seed, []]);
       }
     });

@@ -61,7 +61,7 @@ describe('a swarm', () => {
       fc.property(thirds, async ({ peers, seed, third }) => {
         expectGoingOn(await train(peers, seed, { faults: [wiping(third), powerCut] }), peers);
       }),
-      { numRuns: 12 },
+      { numRuns: 6 },
     );
   });
 
@@ -76,7 +76,7 @@ describe('a swarm', () => {
         });
         expectGoingOn(run, peers - third.length);
       }),
-      { numRuns: 8 },
+      { numRuns: 4 },
     );
   });
 

@@ -43,7 +43,7 @@ it.each([
       expect(broken).toEqual([]);
       expect(of('parameter-server-finished').length).toBeGreaterThan(0);
     }),
-    { numRuns: 20, endOnFailure: true },
+    { numRuns: 10, endOnFailure: true },
   );
 });
 

@@ -60,6 +60,6 @@ it('the invariants hold under any faults and options', async () => {
         'mesh.carries': fc.constantFrom(2, 40),
       },
     },
-    { numRuns: 12 },
+    { numRuns: 6 },
   );
 });

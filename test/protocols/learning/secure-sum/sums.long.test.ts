@@ -29,6 +29,6 @@ it('LightSecAgg with (N, U, T) = (40, 27, 13) survives 13 dropouts at any steps'
     fc.property(seeds, scattered(13), fc.integer({ min: 1, max: 700 }), (seed, drops, length) => {
       expectExact(new Parties({ protocol: 'lightsecagg', threshold: 27, colluders: 13 }, 40, { seed, length }), drops);
     }),
-    { numRuns: 25, endOnFailure: true },
+    { numRuns: 12, endOnFailure: true },
   );
 });

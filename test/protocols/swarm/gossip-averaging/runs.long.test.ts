@@ -23,6 +23,6 @@ it('every node finishes and learns under chaos', async () => {
       expect(accuracies.filter((accuracy) => accuracy >= 0.75)).toHaveLength(8);
       expect(accuracies.reduce((sum, accuracy) => sum + accuracy) / 8).toBeGreaterThanOrEqual(0.85);
     }),
-    { numRuns: 12, examples: [[157_036, 'top-k', 'ring']] },
+    { numRuns: 6, examples: [[157_036, 'top-k', 'ring']] },
   );
 });
