@@ -5,13 +5,16 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { shareProcessForNodes } from '../end-to-end/warm-command-line.ts';
 import { patiently } from '../support/patience.ts';
 import { DeployedProject } from './deployed-project.ts';
 import { askSums, callTally, inMarket, nodeFolders, postLine } from './deployments.ts';
 
+const start = shareProcessForNodes();
+
 let project: DeployedProject;
 
-beforeEach(() => void (project = new DeployedProject('25e50ced')));
+beforeEach(() => void (project = new DeployedProject('25e50ced', start)));
 
 test('each node of a machine has its own records, and adds to them', async () => {
   const recorded = JSON.parse(project.read('machine.json'));

@@ -10,6 +10,9 @@ import { writeCountingNode, writeLiveNetwork } from '../support/live/live-networ
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { NodeProcess } from './node-process.ts';
 import { launcher } from './orrery-process.ts';
+import { shareProcessForNodes } from './warm-command-line.ts';
+
+const startShared = shareProcessForNodes();
 
 /** What the host of a node noted in one of its lives. */
 function notedIn(folder: string, node: string, life: number, kind: string): ValueMap[] {
@@ -59,7 +62,7 @@ it('begins another life when its journal has grown long, and its journals stay w
     rounds: 20,
     settings: { journalMax: '128 KiB' },
   });
-  const running = nodes.map((id) => new NodeProcess(folder, id));
+  const running = nodes.map((id) => new NodeProcess(folder, id, [], {}, undefined, startShared));
   const client = running[nodes.indexOf('client-00')]!;
   expect(await client.exited, client.rest.join('\n')).toBe(0);
   const others = running.filter((node) => node !== client);

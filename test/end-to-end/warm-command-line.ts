@@ -52,6 +52,11 @@ export class WarmCommandLine {
     afterAll(() => this.#end());
   }
 
+  /** Whether `run` has a command that has not ended. */
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
   #open(environment: NodeJS.ProcessEnv): ChildProcess {
     if (this.#child?.connected === true) return this.#child;
     this.#child = fork(join(import.meta.dirname, 'warm-process.ts'), [this.#findCode()], {

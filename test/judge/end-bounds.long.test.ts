@@ -24,7 +24,7 @@ test.for([
   ['median', /verdict=pass/u],
 ] as const)('live nodes with the %s are judged against a simulated baseline', async ([aggregate, verdict]) => {
   const keys = { world: 'tcp', training: { ...training, aggregate, quorum: '100%' }, wrap, expect: bound };
-  expect(await judge('run', keys, '--no-report')).toMatch(verdict);
+  expect(await judge('run', keys, '--no-report', '--pack', '3')).toMatch(verdict);
 });
 
 test.for([

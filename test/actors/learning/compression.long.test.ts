@@ -146,7 +146,7 @@ it('runs the same twice, and continues over TCP and back to the model of an unin
     passed(place, out, `${words}, ${more}`, ...small, ...flags);
   const { modelHash } = await run('whole', 'rounds: 6', '--twice');
   await run('first', 'rounds: 2');
-  await run('live', 'rounds: 4, resume: first', '--world', 'tcp');
+  await run('live', 'rounds: 4, resume: first', '--world', 'tcp', '--pack', '3');
   expect(await run('last', 'rounds: 6, resume: live')).toMatchObject({ modelHash });
   expect(readFileSync(join(place, 'last', 'checkpoint'))).toEqual(readFileSync(join(place, 'whole', 'checkpoint')));
 });

@@ -90,7 +90,7 @@ it.each([
   ['beforeTraining() { throw new Error("not yet"); }', 'beforeTraining threw Error: not yet'],
 ])('%s ends the run with its message', async (part, message) => {
   const words = 'strategies: { mine: ./mine.ts }\ntraining: { model: bowl, strategy: mine }';
-  const { exitCode, stderr } = await orreryHere(['run', 'own.yaml'], {
+  const { exitCode, stderr } = await orreryHere(['run', 'own.yaml', '--no-report'], {
     folder: project(words, `export default { ${part} };`),
   });
   expect(stderr.replaceAll(/\s+/gu, ' ')).toContain(`strategy mine: ${message}`);

@@ -9,12 +9,14 @@ import { parseNodeId } from '../../../src/kernel/ids.ts';
 import { needs, python } from '../../support/python.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { shareProcessInFile } from '../warm-command-line.ts';
+import { warmUpPackage } from '../journeys/user.ts';
+import { shareProcessForNodes, shareProcessInFile } from '../warm-command-line.ts';
 import { command, deployApart, startNode, trainBothWays, type Project } from './compare.ts';
 import { drawTrainings } from './drawn-trainings.ts';
 import { linkPackage } from './packed-package.ts';
 
 const runInSharedProcess = shareProcessInFile();
+const startInSharedProcess = shareProcessForNodes(warmUpPackage());
 
 /** Each command is a process, as it is for a user. */
 function projectWithLauncher(): Project {
@@ -23,7 +25,10 @@ function projectWithLauncher(): Project {
 }
 
 /** Only each node is a process. */
-const emptyProject = (): Project => ({ ...projectWithLauncher(), run: runInSharedProcess });
+const projectWithNodeProcesses = (): Project => ({ ...projectWithLauncher(), run: runInSharedProcess });
+
+/** The nodes share a process in which no other command has loaded anything. */
+const emptyProject = (): Project => ({ ...projectWithNodeProcesses(), start: startInSharedProcess });
 
 function projectWithExamples(project = emptyProject()): Project {
   writeFileSync(join(project.folder, 'package.json'), '{ "type": "module" }');
@@ -126,6 +131,6 @@ test.for(shipped('examples/*.ts').filter(isModel))('the checker explores %s', as
 const trainings = drawTrainings(2, 'from the package');
 
 test.for(trainings)("a deployment gives the simulator's model: %j", async (training) => {
-  const { simulated, deployed } = await trainBothWays(training, emptyProject());
+  const { simulated, deployed } = await trainBothWays(training, projectWithNodeProcesses());
   expect(deployed).toEqual(simulated);
 });

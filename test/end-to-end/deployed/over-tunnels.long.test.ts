@@ -12,12 +12,15 @@ import { training, tunnelledTraining } from '../../support/carriage/tunnelled-tr
 import { freePort } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { SocksServer } from '../../support/tunnels/socks-server.ts';
+import { warmUpPackage } from '../journeys/user.ts';
 import { NodeProcess } from '../node-process.ts';
-import { shareProcessInFile } from '../warm-command-line.ts';
+import { startOrrery } from '../orrery-process.ts';
+import { shareProcessForNodes, shareProcessInFile } from '../warm-command-line.ts';
 import { command, deployApart, type Project } from './compare.ts';
 import { linkPackage } from './packed-package.ts';
 
 const run = shareProcessInFile();
+const startShared = shareProcessForNodes(warmUpPackage());
 const tensorsIn = (...folder: string[]) => readSafetensors(readFileSync(join(...folder, 'model.safetensors'))).tensors;
 const [server, first, second] = ['aggregator-00', 'tunnel-client-00', 'tunnel-client-01'];
 
@@ -28,7 +31,9 @@ async function deployed(scenario: object) {
   writeFileSync(join(project.folder, 'hidden.yaml'), JSON.stringify(scenario));
   const machines = await deployApart(project, 'hidden.yaml');
   const start = (id: string): NodeProcess => {
-    const machine = new NodeProcess(machines.get(id)!, `${id}/node`, [], {}, release);
+    // The tests look at the sockets and the certificates of the first worker's process.
+    const launch = [first, 'worker-00'].includes(id) ? startOrrery : startShared;
+    const machine = new NodeProcess(machines.get(id)!, `${id}/node`, [], {}, release, launch);
     onTestFailed(() =>
       console.error(
         id,

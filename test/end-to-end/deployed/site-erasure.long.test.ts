@@ -9,6 +9,10 @@ import { patiently } from '../../support/patience.ts';
 import { skipWithout } from '../../support/platform.ts';
 import { freePort, freeRange } from '../../support/ports.ts';
 import { NodeProcess } from '../node-process.ts';
+import { startOrrery, type Start } from '../orrery-process.ts';
+import { shareProcessForNodes } from '../warm-command-line.ts';
+
+const startShared = shareProcessForNodes();
 
 const host = 'net/127.0.0.1';
 const data = `${host}/worker-00/data`;
@@ -53,16 +57,24 @@ class Hospital extends PrivateProject {
     await this.output(`deploy study.yaml --target systemd --out net --port ${await freeRange(16)}`);
   }
 
-  start(id: string, ...flags: string[]): NodeProcess {
-    const node = new NodeProcess(this.path(`${host}/${id}`), 'node', ['--log', 'json', ...flags]);
+  start(id: string, flags: readonly string[] = [], launch: Start = startShared): NodeProcess {
+    const node = new NodeProcess(
+      this.path(`${host}/${id}`),
+      'node',
+      ['--log', 'json', ...flags],
+      {},
+      undefined,
+      launch,
+    );
     onTestFailed(() => console.error(id, node.lines.slice(-12), node.rest));
     return node;
   }
 
-  async startSite(id: string = 'worker-00'): Promise<NodeProcess> {
+  /** A site that is to be killed needs `startOrrery`. */
+  async startSite(id: string = 'worker-00', launch: Start = startShared): Promise<NodeProcess> {
     const command: string | undefined = JSON.parse(this.read('study.yaml')).training?.trainer;
     const approval = command === undefined ? [] : ['--trainer', command];
-    const site = this.start(id, '--site', this.path('site'), ...approval);
+    const site = this.start(id, ['--site', this.path('site'), ...approval], launch);
     await site.says(({ message }) => message.startsWith('listening on'));
     return site;
   }
@@ -114,7 +126,7 @@ test('the statistics of a running site are those of a file without the erased pa
     project.write('other/ward.csv', visits(80));
     const site = await project.startSite();
     if (erased !== undefined) await project.output(`privacy delete ${erased} ${data}`);
-    const nodes = [site, project.start('aggregator-00'), project.start('worker-01', '--site', project.path('other'))];
+    const nodes = [site, project.start('aggregator-00'), project.start('worker-01', ['--site', project.path('other')])];
     const read = () => JSON.parse(project.read(`${data}/statistics.json`));
     const statistics = await vi.waitFor(read, patiently);
     await Promise.all(nodes.map((node) => node.signal('SIGTERM')));
@@ -129,7 +141,7 @@ test('the statistics of a running site are those of a file without the erased pa
 
 test('erasures at the running and at the stopped node outlast a kill, a backup and a restore', async () => {
   const project = await Hospital.deploy({});
-  const first = await project.startSite();
+  const first = await project.startSite('worker-00', startOrrery);
   await project.output(`privacy delete p7 ${data}`);
   expect(await project.refusal(`privacy delete p99 ${data}`)).toContain('no folder knows p99');
   await first.signal('SIGKILL');

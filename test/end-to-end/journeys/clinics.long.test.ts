@@ -8,9 +8,9 @@ import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
 import { machines, startHub } from './hub.ts';
 import { epsilonsOfOpacus } from './opacus.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 
 const clinics = ['north', 'east'];
 const [rounds, samplingRate, stepsOfRound] = [3, 0.5, 2];

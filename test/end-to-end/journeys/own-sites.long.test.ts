@@ -10,9 +10,9 @@ import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
 import { epsilonsOfOpacus } from './opacus.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 const guideFiles = Object.fromEntries(readFiles(readGuide('learning/sites')));
 const inPython = (...words: unknown[]) =>
   JSON.parse(outputOf(python, ['-B', join(import.meta.dirname, 'own-sites.py'), ...words.map(String)]));

@@ -8,9 +8,9 @@ import { classification, makeRows, ways, writeTable } from '../../support/learni
 import { freePort, freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
 import { machines, startHub } from './hub.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 const sites = [0, 1, 2];
 const [broken, late] = [1, 2];
 const siteFlags = '--site rows --trainer ./train';
@@ -64,7 +64,7 @@ test.for(ways)(
       const owner = owners[site]!;
       owner.write('my.invitation', coordinator.read(`net/invitations/${role}-0${site}.invitation`));
       await owner.run(`node join my.invitation ${siteFlags} --listen /ip4/127.0.0.1/tcp/${await freePort()}`);
-      await owner.start('node --config node.yaml').waitFor(/is ready for training 1/u);
+      await owner.startShared('node --config node.yaml').waitFor(/is ready for training 1/u);
     }
     await Promise.all((isAmongPeers ? [broken] : [0, broken]).map(joinSite));
     await joinSite(late);

@@ -8,9 +8,9 @@ import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
 import { machines, startHub } from './hub.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 
 const inPython = (...words: string[]) =>
   JSON.parse(outputOf(python, ['-B', join(import.meta.dirname, 'untidy-sites.py'), ...words]));
@@ -45,7 +45,7 @@ async function joinSites(coordinator: User, owners: readonly User[]) {
     if (name !== 'south') owner.write('policy.yaml', 'person: patient_id\nmasks: required\n');
     owner.write('my.invitation', coordinator.read(`net/invitations/${id}.invitation`));
     await owner.run(`node join my.invitation --site ${path}`);
-    sites.push({ path, id, owner, node: owner.start('node --config node.yaml') });
+    sites.push({ path, id, owner, node: owner.startShared('node --config node.yaml') });
   }
   return sites;
 }

@@ -8,9 +8,9 @@ import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
 import { machines, startHub } from './hub.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 
 const inPython = (...words: string[]): string =>
   outputOf(python, ['-B', join(import.meta.dirname, 'stores.py'), ...words]);
@@ -51,7 +51,7 @@ test('learning: four stores train with no tuned key, and get the figures of scik
   for (const [site, owner] of owners.entries()) {
     owner.write('my.invitation', coordinator.read(`net/invitations/worker-0${site}.invitation`));
     await owner.run('node join my.invitation --site rows');
-    nodes.push(owner.start('node --config node.yaml'));
+    nodes.push(owner.startShared('node --config node.yaml'));
   }
   const shown = await coordinator.run('node training wait --config net');
   const result = await fetchResult(coordinator, 'juice');

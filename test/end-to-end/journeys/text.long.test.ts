@@ -12,9 +12,9 @@ import { skipWithout } from '../../support/platform.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs, python, pythonStartFolder } from '../../support/python.ts';
 import { machines, startHub } from './hub.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const installUser = prepareUsers();
+const installUser = prepareWarmUsers();
 const guide = readGuide('learning/text');
 const guideFiles = Object.fromEntries(readFiles(guide));
 const scenario = parse(guideFiles['sectors.yaml']!);

@@ -4,9 +4,9 @@ import { parse } from 'yaml';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { expectToRecogniseFruit, fruitTable } from './fruit.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 
 const rounds = 8;
 /** These nodes of the founder share a process. */

@@ -80,7 +80,7 @@ export class User {
 
   /** Runs a command to its end, whatever its exit code. */
   attempt(line: CommandLine): Promise<Ended> {
-    if (this.#warm === undefined) return this.start(line).ended;
+    if (this.#warm === undefined || this.#warm.isBusy) return this.start(line).ended;
     return this.#warm.run({ words: wordsOf(line), folder: this.folder, environment: this.#environment });
   }
 
@@ -117,8 +117,8 @@ export function warmUpPackage(others: readonly string[] = []): WarmCommandLine {
 }
 
 /**
- * Like `prepareUsers`, but `run` and `attempt` of all users of the file share one process, so those commands must not
- * overlap. That process keeps the variables that it was given, and loads a module of a user only once.
+ * Like `prepareUsers`, but `run` and `attempt` of all users of the file share one process, unless it is busy with another
+ * command. That process keeps the variables that it was given, and loads a module of a user only once.
  */
 export function prepareWarmUsers(others: readonly string[] = []): () => User {
   const warm = warmUpPackage(others);

@@ -22,7 +22,14 @@ const read = (...path: string[]) => readFileSync(join(folder, ...path));
 
 async function run(name: string, scenario: object, ...flags: string[]) {
   writeFileSync(join(folder, `${name}.yaml`), stringify(scenario));
-  const ended = await command('run', join(folder, `${name}.yaml`), '--out', join(folder, name), ...flags);
+  const ended = await command(
+    'run',
+    join(folder, `${name}.yaml`),
+    '--out',
+    join(folder, name),
+    '--no-report',
+    ...flags,
+  );
   expect(ended.verdict.verdict, ended.words).toBe('pass');
   return numbersIn(read(name, 'model.safetensors'));
 }
@@ -34,7 +41,7 @@ test.for(['scaffold', 'ditto', 'ifca'])('%s has the same models in all worlds, a
   await run(`${name}-half`, scenarioWith({ ...keys, rounds: 3 }, { nodes: scenario.nodes }));
   const others = {
     direct: ['--world', 'direct'],
-    tcp: ['--world', 'tcp'],
+    tcp: ['--world', 'tcp', '--pack', '3'],
     resumed: ['--resume', join(folder, `${name}-half`)],
   };
   for (const [way, flags] of Object.entries(others)) {
@@ -53,7 +60,8 @@ test('a checkpoint that 0.5.1 has stored goes on to the model of a training in o
   const models = [];
   for (const flags of [[], ['--resume', join(folder, 'stored/half')]]) {
     const out = join(folder, `stored-${flags.length}`);
-    await command('run', join(folder, 'stored/stored.yaml'), '--set', 'training.rounds=4', '--out', out, ...flags);
+    const words = ['--set', 'training.rounds=4', '--out', out, '--no-report', ...flags];
+    await command('run', join(folder, 'stored/stored.yaml'), ...words);
     models.push(numbersIn(readFileSync(join(out, 'model.safetensors'))));
   }
   expect(models[1]).toEqual(models[0]);

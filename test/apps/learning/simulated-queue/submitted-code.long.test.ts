@@ -80,7 +80,7 @@ const playersOf = (run, training: number) =>
 test('two trainers follow each other, a site joins late, and the run is replayed without Python', async (context) => {
   needs(context, 'torch');
   const out = join(folder, 'story');
-  const { verdict, words } = await command('run', join(folder, 'story.yaml'), '--out', out);
+  const { verdict, words } = await command('run', join(folder, 'story.yaml'), '--out', out, '--no-report');
   expect(verdict.verdict, words).toBe('pass');
   const countSites = (name) =>
     JSON.parse(readFileSync(join(out, 'trained-models', name, 'metrics.json'), 'utf8')).sites.filter(

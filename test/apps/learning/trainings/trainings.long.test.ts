@@ -161,7 +161,7 @@ test("a site gets the simulator's model of a built-in data set", async () => {
   const net = await running({ dataset: 'digits', model: 'softmax', rounds: 1 }, ['']);
   await net.join(0);
   await net.training('wait');
-  await net.done('run net.yaml --out run');
+  await net.done('run net.yaml --out run --no-report');
   const tensorsOf = (file: Buffer): Buffer => file.subarray(8 + file.readUInt32LE());
   expect(tensorsOf(await net.modelAt(0, 'study'))).toEqual(tensorsOf(readFileSync(net.at('run/model.safetensors'))));
 });
