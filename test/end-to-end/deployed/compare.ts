@@ -27,6 +27,8 @@ export interface Project {
   readonly folder: string;
   /** The folder of an installed package; this checkout where it is left out. */
   readonly release?: string;
+  /** Further variables for its commands and nodes. */
+  readonly environment?: Readonly<Record<string, string>>;
   /** Runs its commands. By default those of a package get a process each, and those of this checkout run here. */
   readonly run?: typeof orrery;
   /** Starts its nodes. By default each gets a process. */
@@ -62,8 +64,8 @@ export async function deployApart(
   return machines;
 }
 
-export const startNode = ({ release, start }: Project, id: string, machine: string): NodeProcess =>
-  new NodeProcess(machine, `${id}/node`, ['--control', 'off'], {}, release, start);
+export const startNode = ({ release, start, environment }: Project, id: string, machine: string): NodeProcess =>
+  new NodeProcess(machine, `${id}/node`, ['--control', 'off'], environment, release, start);
 
 /** The public data are divided evenly, so only the enrolled rows can give the simulator's model. */
 function flagsOfDeployment({ rows, rowsOfSites }: Training): string[] {

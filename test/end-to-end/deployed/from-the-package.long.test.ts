@@ -65,7 +65,13 @@ const flagsForAttackers: Readonly<Record<string, readonly string[]>> = {
 async function expectToRunAndDeploy(project: Project, scenario: string): Promise<void> {
   await simulate(project, scenario);
   const machines = await deployApart(project, scenario, ...(flagsForAttackers[basename(scenario)] ?? []));
-  if (machines.has('aggregator-00')) for (const id of bystanders) machines.delete(id);
+  const aggregator = machines.get('aggregator-00');
+  if (aggregator !== undefined) {
+    for (const id of bystanders) machines.delete(id);
+    // A deployment has no tables, so the user brings them to the node that deals the rows.
+    const cwd = join(project.folder, dirname(scenario));
+    for (const table of globSync('*.csv', { cwd })) cpSync(join(cwd, table), join(aggregator, table));
+  }
   const firsts = [...machines].filter(([id]) => parseNodeId(id)?.index === 0);
   expect(firsts).not.toEqual([]);
   for (const [id, machine] of firsts) {
@@ -88,9 +94,12 @@ test.for(shipped('examples/**/*.yaml').filter((file) => !examplesInPython.includ
   (file) => expectToRunAndDeploy(projectWithExamples(), file),
 );
 
-test.for(examplesInPython)('%s runs and deploys (needs PyTorch)', async (example, context) => {
+test.for(examplesInPython)('%s runs and deploys (needs PyTorch and ORRERY_DATA)', async (example, context) => {
   needs(context, 'torch');
-  const project = projectWithExamples();
+  const { ORRERY_DATA } = process.env;
+  if (ORRERY_DATA === undefined) return context.skip();
+  // A shared process would keep this variable for the later tests.
+  const project = projectWithExamples({ ...projectWithLauncher(), environment: { ORRERY_DATA } });
   const file = join(project.folder, example);
   writeFileSync(file, readFileSync(file, 'utf8').replace('python3', python));
   await expectToRunAndDeploy(project, example);
