@@ -75,11 +75,6 @@ export const figures: readonly FigureSource[] = [
     take: async (repeat) => (await import('./large-models.ts')).largeModelFigures(repeat),
   },
   {
-    name: 'large-live',
-    byNameOnly: true,
-    take: async (repeat) => (await import('./large-live.ts')).compareWithRelease(repeat),
-  },
-  {
     name: 'large-live-flower',
     byNameOnly: true,
     take: async (repeat) => (await import('./large-live.ts')).compareWithFlower(repeat),
@@ -109,6 +104,11 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./plain-loop.ts')).besidePlainLoop(name, repeat),
   })),
+  {
+    name: 'features',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./features.ts')).measureFeatures(repeat),
+  },
   { name: 'pfl', byNameOnly: true, take: async (repeat) => (await import('./pfl.ts')).besidePfl(repeat) },
   { name: 'byzfl', byNameOnly: true, take: async (repeat) => (await import('./byzfl.ts')).besideByzfl(repeat) },
   { name: 'long-log', byNameOnly: true, take: async (repeat) => (await import('./long-log.ts')).longLog(repeat) },

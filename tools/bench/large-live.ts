@@ -1,28 +1,23 @@
-/** A large model in the world `tcp`: beside release 0.4.0, beside Flower over gRPC, and at ten times the size. */
-import { cpSync, readFileSync, rmSync } from 'node:fs';
+/** A large model in the world `tcp`: beside Flower over gRPC, and at ten times the size. */
+import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryPlace } from '../../src/platform/guard.ts';
-import { removeVersion } from '../../src/platform/model-version.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
-import { takeTurns, withRevision } from './comparison.ts';
+import { takeTurns } from './comparison.ts';
 import type { Figure } from './figure.ts';
 import { hasPackages, measureCommand, orrery, python } from './flower.ts';
 import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const root = join(import.meta.dirname, '..', '..');
-const release = { name: '0.4.0', commit: '2926bbf9' };
 const weights = bySize(10_000_000, 1_000);
 /** A run of this size fills the caches of compiled code, also of the code that only large transfers use. */
 const warmUpWeights = 1_100_000;
 const workers = bySize(4, 2);
 const allNodes = workers + 3;
 
-/** What a whole command took. Orrery's runs also have the SHA-256 of their model. */
+/** What a whole command took. */
 interface Usage {
   readonly seconds: number;
   readonly bytes: number;
-  readonly model?: string;
 }
 
 /** One side of a comparison. `measure` runs its job in a folder, with a number of weights. */
@@ -32,17 +27,16 @@ interface Side {
   readonly measure: (folder: string, weights: number) => Usage;
 }
 
-/** Orrery from a launcher, with `pack` nodes in each process. */
-function orrerySide(name: string, launcher: string, pack: number): Side {
+/** Orrery with `pack` nodes in each process. */
+function orrerySide(name: string, pack: number): Side {
   const measure = (folder: string, count: number): Usage => {
     const trainer = `training.trainer='"${python}" train.py'`;
     const settings = [`training.trainerConfig.n=${count}`, trainer, `nodes.worker=${workers}`];
     const flags = ['--world', 'tcp', '--pack', String(pack), '--quiet', ...settings.flatMap((one) => ['--set', one])];
-    const command = [process.execPath, launcher, 'run', 'large.yaml', ...flags, ...bySize([], ['--no-report'])];
+    const command = [process.execPath, orrery, 'run', 'large.yaml', ...flags, ...bySize([], ['--no-report'])];
     const { seconds, bytes } = measureCommand(folder, command);
-    const model = sha256Node.hex!(removeVersion(readFileSync(join(folder, 'runs', 'large', '1', 'model.safetensors'))));
     rmSync(join(folder, 'runs'), { recursive: true });
-    return { seconds, bytes, model };
+    return { seconds, bytes };
   };
   return { name, weights, measure };
 }
@@ -80,36 +74,19 @@ function figuresOf(name: string, sides: readonly [Side, Side], pairs: readonly (
   ];
 }
 
-/** All nodes in one process, beside the same in the earlier release. Throws if their models differ in any bit. */
-export async function compareWithRelease(repeat: number): Promise<readonly Figure[]> {
-  if (!hasPackages('large-live', ['numpy'])) return [];
-  const compareWith = async (checkout: string): Promise<readonly Figure[]> => {
-    const earlier = orrerySide(release.name, join(checkout, 'bin', 'orrery.mjs'), allNodes);
-    const sides = [orrerySide('Orrery', orrery, allNodes), earlier] as const;
-    const pairs = await measurePairs(repeat, sides);
-    const models = new Set(pairs.flat().map(({ model }) => model));
-    if (models.size > 1) {
-      throw new Error(`the runs gave ${models.size} different models, so they did not do the same job`);
-    }
-    return figuresOf('large-live', sides, pairs);
-  };
-  // A tiny run must work in a clone without history.
-  return isTiny ? compareWith(root) : withRevision(root, release.commit, compareWith);
-}
-
 /** One process for each node, beside Flower with one for the server and each client. */
 export async function compareWithFlower(repeat: number): Promise<readonly Figure[]> {
   if (!hasPackages('large-live-flower', ['flwr'])) return [];
   const measure: Side['measure'] = (folder, count) =>
     measureCommand(folder, [python, 'with_flower.py', String(count), String(workers)]);
-  const sides = [orrerySide('Orrery', orrery, bySize(1, allNodes)), { name: 'Flower', weights, measure }] as const;
+  const sides = [orrerySide('Orrery', bySize(1, allNodes)), { name: 'Flower', weights, measure }] as const;
   return figuresOf('large-live-flower', sides, await measurePairs(repeat, sides));
 }
 
-/** All nodes in one process, with ten times the weights of the other comparisons and with theirs. */
+/** All nodes in one process, with ten times the weights of the comparison with Flower and with as many. */
 export async function compareSizes(repeat: number): Promise<readonly Figure[]> {
   if (!hasPackages('large-live-scaling', ['numpy'])) return [];
-  const usual = orrerySide(`${weights / 1e6} million`, orrery, allNodes);
+  const usual = orrerySide(`${weights / 1e6} million`, allNodes);
   const sides = [{ ...usual, name: `${weights / 1e5} million`, weights: 10 * weights }, usual] as const;
   return figuresOf('large-live-scaling', sides, await measurePairs(repeat, sides));
 }

@@ -1,4 +1,4 @@
-/** A live network that trains a model of some megabytes by the trainer of the benchmark `large-live`. */
+/** A live network that trains a model of some megabytes by the trainer of tools/bench/large-live. */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';

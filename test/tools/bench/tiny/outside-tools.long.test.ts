@@ -1,4 +1,4 @@
-/** Tiny runs of the benchmarks that need PyTorch, SimPy or llama.cpp. */
+/** Tiny runs of the benchmarks that need PyTorch, scikit-learn, SimPy or llama.cpp. */
 import { test } from 'vitest';
 import { listBenchmarks } from './parts.ts';
 import { expectTinyRun } from './tiny-run.ts';

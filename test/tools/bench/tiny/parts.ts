@@ -6,7 +6,7 @@ import { workloads } from '../../../../tools/bench/workloads.ts';
 const patterns = {
   workloads: new RegExp(`^(${workloads.map(({ name }) => name).join('|')})$`, 'u'),
   'flower-numpy': /^flower-|^large-(models|live)/u,
-  'outside-tools': /^(flower|plain-loop.*|pfl|byzfl|pytorch|tfjs-job|simpy|llama-cpp)$/u,
+  'outside-tools': /^(flower|plain-loop.*|features|pfl|byzfl|pytorch|tfjs-job|simpy|llama-cpp)$/u,
   commands: /npm-start|^lossy-ring|^(rumours-1000|main-job|help|report)$/u,
   bugs: /-(bugs|twins)$/u,
   hunts: /^hunt|^(guided-events|study)$/u,
