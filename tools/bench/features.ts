@@ -40,7 +40,8 @@ function train(folder: string, workers: number, training: object): Usage {
   };
   writeFileSync(join(folder, 'job.yaml'), JSON.stringify(scenario));
   rmSync(join(folder, 'run'), { recursive: true, force: true });
-  return measureUsage(folder, [process.execPath, orrery, 'run', 'job.yaml', '--out', 'run', '--json', '--quiet']);
+  const flags = ['--out', 'run', '--json', '--quiet', ...bySize([], ['--no-report'])];
+  return measureUsage(folder, [process.execPath, orrery, 'run', 'job.yaml', ...flags]);
 }
 
 /** Runs a command that prints a prediction for each row of table.csv, and compares those with the rows' labels. */
