@@ -19,10 +19,12 @@ const pricedBytes = stateLimits.entries - freeBytes;
 /** A balance may grow by so many bytes, but no new entry is this small. */
 const freeGrowthBytes = 40;
 
+const cubeOf = (value: bigint): bigint => value * value * value;
+
 /** To fill the share x of the priced room costs x³ of the supply. */
 function priceUpTo(minted: Unsigned, bytes: number): bigint {
   const used = Math.min(Math.max(bytes - freeBytes, 0), pricedBytes);
-  return (toBigInt(minted) * BigInt(used) ** 3n) / BigInt(pricedBytes) ** 3n;
+  return (toBigInt(minted) * cubeOf(BigInt(used))) / cubeOf(BigInt(pricedBytes));
 }
 
 export const priceOfGrowth = (minted: Unsigned, fromBytes: number, toBytes: number): Unsigned =>
