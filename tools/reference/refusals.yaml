@@ -163,7 +163,7 @@ Transactions:
   duplicateContributor duplicateMember duplicateParameter duplicateSigner: a list names one of these twice
   evidenceExpired malformedBallot noConflict notInEpoch unknownKey: evidence of a double vote is too old or malformed, shows no conflict, or names no validator of that epoch
   feeTooLow: the fee is below `minimumFee`; raise `--fee`, or leave it out
-  feeUnaffordable insufficientFunds: the balance does not cover the fee, the amount, or the price of room in the state
+  feeUnaffordable insufficientFunds: the balance does not cover the fee, or the amount
   fixedParameter outOfRange unknownParameter: governance cannot change this parameter, or not to this value
   insufficientStake stakeTooSmall: the account has less stake than it withdraws, or than a candidate needs
   jobEnded: the job is no longer open
@@ -181,6 +181,7 @@ Transactions:
   notSponsor: only the job's sponsor may do this
   overflow zeroAmount: an amount would exceed 256 bits, or is zero
   staleNonce: the account has used this nonce, perhaps for this very transaction
+  roomUnpaid: the fee does not cover the price of room in a large state; raise `--fee`
   stateFull: the ledger's state has no room for a new entry
   tooManyUnbondings: the account has 16 unbonding amounts
   underpriced: a replacement must pay a tenth more than the waiting transaction

@@ -167,7 +167,7 @@ function checkBaseFeeOrDefer(step: ChainStep, own: Own<RequesterState>, id: Dige
 
 const postingCalls = new Set(['grant-consent', 'draft', 'fund']);
 /** Refusals that a post can meet although the requester accepted it, as when its owner spends the tokens meanwhile. */
-const finalRefusals = new Set(['insufficientFunds', 'stateFull', 'marketFull', 'deadlinePassed']);
+const finalRefusals = new Set(['insufficientFunds', 'stateFull', 'roomUnpaid', 'marketFull', 'deadlinePassed']);
 
 /**
  * Stops an owner's job whose posting the ledger has refused for good, so that it takes no tokens that arrive later.

@@ -10,7 +10,10 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
+import { quoteRoom } from '../../../protocols/chain/ledger/actions.ts';
+import { isLess, plus, shareOf } from '../../../protocols/chain/ledger/amounts.ts';
 import { headerDigest, type Header } from '../../../protocols/chain/ledger/blocks.ts';
+import { Draft } from '../../../protocols/chain/ledger/draft.ts';
 import { accountKey, parametersKey } from '../../../protocols/chain/ledger/entries.ts';
 import {
   bytesToSign,
@@ -20,8 +23,9 @@ import {
 } from '../../../protocols/chain/ledger/transactions.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { amountOf, countOf, decimal, type Call } from './flags.ts';
-import { ChainFailed, type Shown } from './outcomes.ts';
+import { ChainFailed, ignoreChainFailure, type Shown } from './outcomes.ts';
 import { chooseSources, openReader, Reader } from './reader.ts';
+import { readLedger } from './state.ts';
 import {
   forgetNonce,
   forgetUnconfirmed,
@@ -50,9 +54,10 @@ function passingFor({ flags: { wait, nonce } }: Call, mayBeKnown: boolean): Read
 
 const advice: Readonly<Record<string, string>> = {
   unknownAccount: 'the sender has never had tokens, so it cannot pay the fee',
-  insufficientFunds: 'the balance does not cover the amount and the fee, or the price of room in a large state',
+  insufficientFunds: 'the balance does not cover the amount and the fee',
   feeUnaffordable: 'the balance does not cover the fee',
   feeTooLow: 'raise --fee, or leave it out',
+  roomUnpaid: 'the fee does not cover the price of room in the state, so raise --fee',
   underpriced:
     'another transaction with this nonce is waiting. Wait for it, or replace it with a --fee that is a tenth higher',
   nonceTooFar: "the nonce is too far ahead of the account's next one",
@@ -158,7 +163,19 @@ async function finalBy(sending: Sending, reader: Reader): Promise<number | undef
   );
 }
 
-async function submit(transaction: Transaction, { validator }: Reader, mayReturn: ReadonlySet<string>): Promise<void> {
+/** The price follows from the verified state, so a validator cannot talk the user into a higher fee. */
+async function adviseOnRoom(transaction: Transaction, reader: Reader): Promise<string | undefined> {
+  const ledger = await readLedger(reader).catch(ignoreChainFailure);
+  if (ledger === undefined) return undefined;
+  const price = quoteRoom(new Draft(ledger), transaction);
+  if (!isLess(transaction.fee, price)) return undefined;
+  const fee = plus(plus(price, shareOf(price, 1, 10)), 1);
+  const problem = `its room in the state now costs ${decimal(price)}, which the fee must cover`;
+  return `${problem}. To pay that, with a margin for a rising price, add --fee ${decimal(fee)}`;
+}
+
+async function submit(transaction: Transaction, reader: Reader, mayReturn: ReadonlySet<string>): Promise<void> {
+  const { validator } = reader;
   try {
     await validator.ask('chain.submit', { transaction });
   } catch (error) {
@@ -166,7 +183,8 @@ async function submit(transaction: Transaction, { validator }: Reader, mayReturn
     const { reason } = error;
     if (mayReturn.has(reason)) return;
     if (reason === 'duplicate') throw makeSharedFailure(transaction);
-    const why = Object.hasOwn(advice, reason) ? `: ${advice[reason]}` : '';
+    const quote = reason === 'roomUnpaid' ? await adviseOnRoom(transaction, reader) : undefined;
+    const why = Object.hasOwn(advice, reason) ? `: ${quote ?? advice[reason]}` : '';
     throw new ChainFailed('declined', reason, `${validator.name} refused the transaction (${reason})${why}`);
   }
 }

@@ -1,10 +1,12 @@
 /** The whole state of a chain, read in verified parts, so that a list of its entries omits none. */
 import type { Value } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
-import type { Header } from '../../../protocols/chain/ledger/blocks.ts';
+import type { Header, Ledger } from '../../../protocols/chain/ledger/blocks.ts';
 import { clockOf } from '../../../protocols/chain/ledger/clock.ts';
 import type { Key } from '../../../protocols/chain/ledger/entries.ts';
+import { ledgerOf } from '../../../protocols/chain/ledger/execution.ts';
 import { StateCopy } from '../../../protocols/chain/ledger/state-copy.ts';
+import { treeOf } from '../../../protocols/chain/ledger/state-tree.ts';
 import { isDigest } from './flags.ts';
 import { ChainFailed } from './outcomes.ts';
 import type { Reader } from './reader.ts';
@@ -27,7 +29,9 @@ export interface State {
   under<Entry extends Value>(prefix: Key<Entry>): (readonly [id: string, entry: Entry])[];
 }
 
-export async function readState(reader: Reader): Promise<State> {
+type Entries = ReturnType<StateCopy['assemble']>['entries'];
+
+async function readEntries(reader: Reader): Promise<{ readonly header: Header; readonly entries: Entries }> {
   const copy = new StateCopy();
   let starts: readonly string[] = [''];
   let newest: Header | undefined;
@@ -41,7 +45,7 @@ export async function readState(reader: Reader): Promise<State> {
     const { entries, missing } = copy.assemble(header.state);
     if (missing.length === 0) {
       reader.noteHeight(header);
-      return stateOf(new Map(entries.map(({ key, value }) => [key, value])), header.height, reader, clockOf(header));
+      return { header, entries };
     }
     if (copy.places > partsMax) throw notVerified('tooManyParts', `the state has more than ${partsMax} parts`);
     if (copy.places === placesBefore) repeats += 1;
@@ -49,6 +53,17 @@ export async function readState(reader: Reader): Promise<State> {
   }
   const problem = `the state changes faster than ${reader.validator.name} shows it`;
   throw new ChainFailed('unavailable', 'changing', `${problem}: try again, or name a nearer validator with --node`);
+}
+
+export async function readState(reader: Reader): Promise<State> {
+  const { header, entries } = await readEntries(reader);
+  return stateOf(new Map(entries.map(({ key, value }) => [key, value])), header.height, reader, clockOf(header));
+}
+
+/** The state in the form on which a transaction can be tried. */
+export async function readLedger(reader: Reader): Promise<Ledger> {
+  const { header, entries } = await readEntries(reader);
+  return ledgerOf(header, treeOf(entries.map(({ key, value }) => [key, value])));
 }
 
 /** `reader` checks the form of each entry that is used. */

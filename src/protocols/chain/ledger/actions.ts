@@ -1,16 +1,17 @@
 /** One transaction: its nonce, its fee and its action. */
 import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { present } from '../../../kernel/assert.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { ModuleAction } from '../../ledger-modules/declarations.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
-import { isLess, minus } from './amounts.ts';
+import { isLess, minus, plus } from './amounts.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';
 import { register, reviewCandidate, unjail } from './elections.ts';
 import { accountKey } from './entries.ts';
 import { actAsCouncil, propose, vote } from './governance.ts';
 import { closeRound, contribute, postJob } from './jobs.ts';
 import { bond, unbond } from './stakes.ts';
-import { chargeGrowth } from './state-price.ts';
+import { priceSince } from './state-price.ts';
 import { stateLimits } from './state-tree.ts';
 import {
   transactionBytesMax,
@@ -83,7 +84,24 @@ function sizeLimitOf(action: Action, hasAddedEntry: boolean): number {
   return hasAddedEntry && action.type !== 'unstake' ? stateLimits.entries : stateLimits.growth;
 }
 
-/** Executes a transaction whole or not at all. The end of the block hands out its fee. */
+function priceOfAction(draft: Draft, action: Action, bytesBefore: number): Unsigned {
+  // An unstake and a module's work under way must never be held up, and their entries are deleted later.
+  const isFree = action.type === 'unstake' || sizeLimitOf(action, true) === Infinity;
+  return isFree ? 0 : priceSince(draft, bytesBefore);
+}
+
+/** Runs a transaction's action in a draft that is then thrown away, and gives the price of the room that it takes. */
+export function quoteRoom(draft: Draft, transaction: Transaction): Unsigned {
+  const { from, action } = transaction;
+  const { bytes } = draft;
+  const refusal = act(draft, { from, id: transactionId(transaction) }, action);
+  return refusal === undefined ? priceOfAction(draft, action, bytes) : 0;
+}
+
+/**
+ * Executes a transaction whole or not at all. The price of its room is burned out of its fee, so the sender loses no
+ * more than it has signed. The end of the block hands out the rest of the fee.
+ */
 export function applyTransaction(draft: Draft, transaction: Transaction): Refusal {
   return (
     envelopeRefusal(draft, transaction) ??
@@ -102,9 +120,11 @@ export function applyTransaction(draft: Draft, transaction: Transaction): Refusa
       if (refusal !== undefined) return refusal;
       const limit = sizeLimitOf(action, draft.added > added);
       if (draft.bytes > bytes && draft.bytes > limit) return 'stateFull';
-      // What a full state must still take is temporary, and costs nothing.
-      const isTemporary = limit === Infinity || action.type === 'unstake';
-      return isTemporary ? undefined : chargeGrowth(draft, from, bytesBeforeAction);
+      const price = priceOfAction(draft, action, bytesBeforeAction);
+      if (isLess(fee, price)) return 'roomUnpaid';
+      draft.addTo('burned', price);
+      draft.feesForRoom = plus(draft.feesForRoom, price);
+      return undefined;
     })
   );
 }

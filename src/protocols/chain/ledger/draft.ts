@@ -39,6 +39,8 @@ export class Draft {
   bytes: number;
   /** How many writes have added an entry. */
   added = 0;
+  /** The part of the block's fees that is already burned as the price of room. */
+  feesForRoom: Unsigned = 0;
   /** Null is an absent entry. */
   readonly #reads = new Map<string, Value | null>();
   #undo: (readonly [string, Value | null | undefined])[] = [];

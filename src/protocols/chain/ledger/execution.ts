@@ -107,7 +107,7 @@ function finish(draft: Draft, view: number, body: Digest, transactions: readonly
   const { parent } = draft;
   const proposer = parent.set.members[leaderOf(parent.set, view)]!.account;
   const fees = sumOf(transactions.map(({ fee }) => fee));
-  payProposer(draft, proposer, fees);
+  payProposer(draft, proposer, minus(fees, draft.feesForRoom));
   const elected = isPausedAfter(parent) ? undefined : runDeadlines(draft);
   reportBalances(draft, proposer, fees);
   const state = withChanges(parent.state, draft.writes);

@@ -6,7 +6,7 @@
  */
 import { present } from '../../../kernel/assert.ts';
 import { fromBigInt, toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
-import type { Draft, Refusal } from './draft.ts';
+import type { Draft } from './draft.ts';
 import { supplyKey } from './entries.ts';
 import { stateBytesMax, stateLimits } from './state-tree.ts';
 import { rulesOf } from './vote-keys.ts';
@@ -16,7 +16,7 @@ const pricingRules = 3;
 const freeBytes = stateBytesMax / 2;
 const pricedBytes = stateLimits.entries - freeBytes;
 
-/** A balance may grow by so many bytes, but no new entry is this small. */
+/** Growth up to this size is free: a balance that gains digits stays below it, and every new entry exceeds it. */
 const freeGrowthBytes = 40;
 
 const cubeOf = (value: bigint): bigint => value * value * value;
@@ -30,12 +30,9 @@ function priceUpTo(minted: Unsigned, bytes: number): bigint {
 export const priceOfGrowth = (minted: Unsigned, fromBytes: number, toBytes: number): Unsigned =>
   present(fromBigInt(priceUpTo(minted, toBytes) - priceUpTo(minted, fromBytes)), 'a price within the supply');
 
-/** Burns, from an account's balance, the price of what the state has grown by since it had `fromBytes`. */
-export function chargeGrowth(draft: Draft, account: string, fromBytes: number): Refusal {
-  if (draft.bytes <= freeBytes || draft.bytes - fromBytes <= freeGrowthBytes) return undefined;
-  if (rulesOf(draft) < pricingRules) return undefined;
-  const price = priceOfGrowth(draft.need(supplyKey).minted, fromBytes, draft.bytes);
-  const refusal = draft.debit(account, price);
-  if (refusal === undefined) draft.addTo('burned', price);
-  return refusal;
+/** The price of what the state has grown by since it had `fromBytes`. */
+export function priceSince(draft: Draft, fromBytes: number): Unsigned {
+  if (draft.bytes <= freeBytes || draft.bytes - fromBytes <= freeGrowthBytes) return 0;
+  if (rulesOf(draft) < pricingRules) return 0;
+  return priceOfGrowth(draft.need(supplyKey).minted, fromBytes, draft.bytes);
 }

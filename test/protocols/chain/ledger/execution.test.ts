@@ -3,7 +3,6 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { fromBigInt, toBigInt } from '../../../../src/kernel/numbers/integers.ts';
 import { applyTransaction } from '../../../../src/protocols/chain/ledger/actions.ts';
-import { tokensIn } from '../../../../src/protocols/chain/ledger/audit.ts';
 import { blockBytesMax, bodyRoot, type Block, type Header } from '../../../../src/protocols/chain/ledger/blocks.ts';
 import { Draft } from '../../../../src/protocols/chain/ledger/draft.ts';
 import { accountKey, supplyKey } from '../../../../src/protocols/chain/ledger/entries.ts';
@@ -189,15 +188,12 @@ function fill(chain: TestChain, bytes: number): void {
 
 const mebibyte = 1024 * 1024;
 
-/** What an action of validator 0 burns in a state of this size. A fee of 1 burns nothing. */
+/** What an action of validator 0 burns in a state of this size, before the block hands out the rest of its fee. */
 function burnedBy(action: Action, bytes: number, rules = 3): number {
   const chain = new TestChain({ ...people, rules });
   fill(chain, bytes);
   const draft = new Draft(chain.ledger);
-  expect(applyTransaction(draft, chain.transaction(v0, action))).toBeUndefined();
-  expect(tokensIn([...draft.writes])).toBe(
-    Number(tokensIn([...draft.writes.keys()].map((key) => [key, draft.before(key)]))) - 1,
-  );
+  expect(applyTransaction(draft, chain.transaction(v0, action, 0, 1_000))).toBeUndefined();
   return Number(draft.need(supplyKey).burned);
 }
 
@@ -216,14 +212,23 @@ test('a payment to an existing account and an unstake pay for no room', () => {
   expect([transfer('bob', 900_000), unstake(1)].map((action) => burnedBy(action, 6 * mebibyte))).toEqual([0, 0]);
 });
 
-test('filling the state costs all tokens, and a sender who cannot pay adds nothing', () => {
+test('filling the state costs all tokens', () => {
   expect(priceOfGrowth(4_041_010, 0, stateLimits.entries)).toBe(4_041_010);
-  const chain = new TestChain({ ...people, rules: 3 });
+});
+
+test('room is paid from the signed fee alone, and the proposer gets none of its price', () => {
+  const chain = new TestChain({ ...people, rules: 3, feeBurnBps: 0, feeTreasuryBps: 0, blockReward: 0 });
+  const payment = transfer('carol', 1);
+  const price = burnedBy(payment, 6 * mebibyte);
   fill(chain, 6 * mebibyte);
-  expect(['bob', 'alice'].map((name) => chain.refusal(name, transfer('carol', 1)))).toEqual([
-    'insufficientFunds',
-    undefined,
-  ]);
+  const offers = [1, price - 1, price + 5].map((fee) => chain.transaction('alice', payment, 0, fee));
+  const { executed, refused } = buildBlock(chain.ledger, 1, offers, []);
+  expect(refused.map(({ reason }) => reason)).toEqual(['roomUnpaid', 'roomUnpaid']);
+  const gains = executed.events
+    .filter(({ kind }) => kind === 'balance-changed')
+    .map(({ data }) => Number(data['balance']) - Number(data['before']));
+  expect(gains.toSorted((a, b) => a - b)).toEqual([-(price + 5 + 1), 1, 5]);
+  expect(new Draft(executed).need(supplyKey).burned).toBe(price);
 });
 
 test('a full state takes no new entry, but tokens still move and stake still leaves', () => {
