@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input b4183929d23dfd99f896c460ae70e38d5336ea58f38f9c0389fe543d1c4a14b1.
+// Written by `npm run freeze` from the input 808d189ee44802605665b34bea80f410d9d72096eec690b7889d877f849be5fe.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -14421,6 +14421,7 @@ type ChainStatusResponse struct {
 			Height       int64                                          `json:"height"`
 			IsPaused     *bool                                          `json:"isPaused,omitempty"`
 			Leader       string                                         `json:"leader"`
+			MayBeNew     *bool                                          `json:"mayBeNew,omitempty"`
 			Mempool      int64                                          `json:"mempool"`
 			Node         string                                         `json:"node"`
 			OldestBlock  *int64                                         `json:"oldestBlock"`
@@ -14442,6 +14443,7 @@ func (r ChainStatusResponse) GetJSON200() *struct {
 		Height       int64                                          `json:"height"`
 		IsPaused     *bool                                          `json:"isPaused,omitempty"`
 		Leader       string                                         `json:"leader"`
+		MayBeNew     *bool                                          `json:"mayBeNew,omitempty"`
 		Mempool      int64                                          `json:"mempool"`
 		Node         string                                         `json:"node"`
 		OldestBlock  *int64                                         `json:"oldestBlock"`
@@ -19146,6 +19148,7 @@ func ParseChainStatusResponse(rsp *http.Response) (*ChainStatusResponse, error) 
 				Height       int64                                          `json:"height"`
 				IsPaused     *bool                                          `json:"isPaused,omitempty"`
 				Leader       string                                         `json:"leader"`
+				MayBeNew     *bool                                          `json:"mayBeNew,omitempty"`
 				Mempool      int64                                          `json:"mempool"`
 				Node         string                                         `json:"node"`
 				OldestBlock  *int64                                         `json:"oldestBlock"`

@@ -50,6 +50,8 @@ export const chainOperations = {
       validators: CountSchema,
       oldestBlock: Schema.NullOr(CountSchema),
       mempool: CountSchema,
+      // It is suspended only because it began with an empty folder.
+      mayBeNew: Schema.optionalKey(Schema.Boolean),
       ...pauseFields,
     }),
   },

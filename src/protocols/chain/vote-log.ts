@@ -34,14 +34,16 @@ export type LogEntry = Slot & {
 /**
  * Nothing is signed up to the slot number `floor`, nor while `isSuspended`. `abstainedUntil` is the last slot that the
  * validator may have used before it lost its log. `isRewound` holds from a restore of the whole chain until signing
- * resumes. `mayReplaceLostLog` is set if the log began at a start that is not known to be the key's first.
+ * resumes. `mayReplaceLostLog` is set if the log began at a start that is not known to be the key's first, until
+ * the validator has judged that start. `isPresumedLost` is set if it then took the log as lost, without any evidence.
  */
 export type Signer = {
   readonly floor: number;
   readonly isSuspended: boolean;
   readonly abstainedUntil: Slot | null;
   readonly isRewound?: boolean;
-  readonly mayReplaceLostLog?: true;
+  readonly mayReplaceLostLog?: boolean;
+  readonly isPresumedLost?: boolean;
 };
 
 type Keys = { readonly secret: Uint8Array; readonly key: Uint8Array };
@@ -147,6 +149,16 @@ export const resumeAfter = defineAct(
   },
 );
 
+/** Keeps the judgement of an empty log, because a follower's log is still empty when it is elected. */
+export const judgeEmptyLog = defineAct(
+  'chain/judge-empty-log',
+  (input: OfCopy & { readonly isPresumedLost: boolean }, vault): Signer => {
+    const { isPresumedLost } = input;
+    const isSuspended = isPresumedLost || signerIn(vault, input).isSuspended;
+    return changeSigner(vault, input, { mayReplaceLostLog: false, isPresumedLost, isSuspended });
+  },
+);
+
 /** Lets an account register this validator's vote key. */
 export const provePossession = defineAct(
   'chain/prove-possession',
@@ -157,4 +169,4 @@ export const provePossession = defineAct(
   },
 );
 
-export const voteLogActs = [openLog, signVotes, compareVote, resumeAfter, provePossession];
+export const voteLogActs = [openLog, signVotes, compareVote, resumeAfter, judgeEmptyLog, provePossession];

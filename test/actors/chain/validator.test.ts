@@ -7,6 +7,7 @@ import { accountKey } from '../../../src/protocols/chain/ledger/entries.ts';
 import { buildBlock } from '../../../src/protocols/chain/ledger/execution.ts';
 import { verifyProof } from '../../../src/protocols/chain/ledger/state-tree.ts';
 import { councilBytes } from '../../../src/protocols/chain/ledger/transactions.ts';
+import type { OperationResults } from '../../../src/protocols/chain/operations.ts';
 import { blockProposed, certified, voteCast } from '../../../src/protocols/chain/simplex/messages.ts';
 import { bitmapOf, nullifyBallot } from '../../../src/protocols/chain/simplex/votes.ts';
 import { accountOf, Cluster, node } from '../../support/chain/validator-cluster.ts';
@@ -303,6 +304,44 @@ describe('votes and certificates', () => {
     cluster.startInDoubt(3);
     cluster.until(() => cluster.of('vote-cast', 3).length > 0);
     expect(cluster.of('signing-suspended')).toHaveLength(suspensions);
+  });
+
+  test('an added validator that is down over its election votes at its next start', () => {
+    const cluster = new Cluster(2, { ledger: { validators: 1, epochBlocks: 4 } }, 1);
+    cluster.until(() => cluster.height(0) >= 1);
+    const added = cluster.startInDoubt(1);
+    cluster.until(() => cluster.context(1).isGreeted);
+    const { result } = cluster.operate(1, 'chain.possession', { account: accountOf(node(1)) });
+    const { key, proof }: OperationResults['chain.possession'] = result!;
+    const actions = [
+      { type: 'stake', amount: 10_000 },
+      { type: 'register', node: node(1), key, possession: proof },
+    ] as const;
+    cluster.nodes[1] = undefined;
+    for (const [nonce, action] of actions.entries()) {
+      cluster.operate(0, 'chain.submit', { transaction: cluster.transaction(node(1), nonce, action) });
+    }
+    cluster.until(() => cluster.context(0).tip.set.members.length === 2);
+    const { height } = cluster.context(0).tip.header;
+    cluster.nodes[1] = added;
+    cluster.act(1, (harness) => harness.restart());
+    expect(cluster.until(() => cluster.height(0) > height).of('signing-suspended')).toEqual([]);
+  });
+
+  test('its status tells whether only its empty folder keeps it waiting', () => {
+    const withOwnVote = new Cluster(4, {}, 0);
+    withOwnVote.startInDoubt(3);
+    const { ballot, signature } = withOwnVote.vote(3, nullify);
+    const status = { kind: 'ChainStatus', height: 0, epoch: 0, view: 1, asks: false, yours: { ballot, signature } };
+    withOwnVote.hear(3, node(0), status);
+    const statuses = [lateAt([0, 1]), lateAt([0, 1, 2]), withOwnVote].map(
+      (one) => one.operate(3, 'chain.status').result,
+    );
+    expect(statuses.map((one) => [one?.['standing'], one?.['mayBeNew']])).toEqual([
+      ['suspended', true],
+      ['suspended', undefined],
+      ['suspended', undefined],
+    ]);
   });
 
   test('a quorum with empty folders begins the chain, although one validator is missing', () => {

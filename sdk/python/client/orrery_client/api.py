@@ -80,6 +80,7 @@ class Training(_Training):
 
 
 class _ChainStatusResult(TypedDict, total=False):
+    mayBeNew: bool
     pausedBlocks: int
     isPaused: bool
 

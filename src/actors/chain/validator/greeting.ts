@@ -9,7 +9,8 @@
  * signs again two views later.
  *
  * An empty log may be a new one or a lost one, and a deployed validator cannot tell which. So it takes the log as lost,
- * unless a quorum is still in the chain's first view, its key is not registered, or `chain.neverVoted` names it.
+ * unless a quorum is still in the chain's first view, its key is not registered, or `chain.neverVoted` names it. It
+ * judges this once for each log.
  *
  * After a rewind all validators are suspended, and the votes after their backups are given up. Each waits for *all*
  * other validators, because any of them may hold the newest final block, and signs from the view after that block.
@@ -19,7 +20,14 @@ import { entryAt, ownerKey } from '../../../protocols/chain/ledger/entries.ts';
 import type { ChainStatus } from '../../../protocols/chain/messages.ts';
 import { votesOf } from '../../../protocols/chain/simplex/tally.ts';
 import { totalPower, type Member, type SignedBallot } from '../../../protocols/chain/simplex/votes.ts';
-import { compareVote, resumeAfter, slotNumber, type Signer, type Slot } from '../../../protocols/chain/vote-log.ts';
+import {
+  compareVote,
+  judgeEmptyLog,
+  resumeAfter,
+  slotNumber,
+  type Signer,
+  type Slot,
+} from '../../../protocols/chain/vote-log.ts';
 import type { Continuation, ValidatorStep } from './step.ts';
 
 export function statusFor(step: ValidatorStep, peer: NodeId, { asks }: { readonly asks: boolean }): ChainStatus {
@@ -102,9 +110,8 @@ function hasQuorumUpTo({ context: { profile, signer, sync, quorum }, set }: Vali
 
 /** Whether a validator with an empty log may have voted before. It has caught up with a quorum. */
 function mayHaveLostLog(step: ValidatorStep): boolean {
-  const { profile, tip, signer } = step.context;
+  const { profile, tip } = step.context;
   const { neverVoted } = profile.options;
-  if (signer.mayReplaceLostLog !== true) return false;
   if (neverVoted?.node === profile.self && tip.header.height <= neverVoted.height) return false;
   if (entryAt(tip.state, ownerKey(profile.key)) === undefined) return false;
   return !hasQuorumUpTo(step, firstSlot);
@@ -140,7 +147,10 @@ export function finishGreeting(step: ValidatorStep): void {
   if (isLogEmpty && (context.seat >= 0 || signer.mayReplaceLostLog === true)) {
     // The final blocks that it knows of may hold the registration of its key, or its own proposals.
     if (context.voter.final.digest !== context.tip.digest) return;
-    if (mayHaveLostLog(step)) return suspendSigning(step);
+    if (signer.mayReplaceLostLog === true) {
+      context.isSigningPaused = true;
+      return step.ask(changingSigner, null, judgeEmptyLog.call({ isPresumedLost: mayHaveLostLog(step) }));
+    }
   }
   context.isGreeted = true;
   context.lastLoggedSlot = null;

@@ -34,7 +34,10 @@ function statusOf(step: ValidatorStep): OperationResults['chain.status'] {
     voter: { epoch, view },
     archive,
     mempool,
+    signer,
   } = step.context;
+  // The floor rises when signing resumes, so a later suspension has another cause.
+  const mayBeNew = signer.isPresumedLost === true && signer.floor === 0;
   return {
     node,
     chain,
@@ -48,6 +51,7 @@ function statusOf(step: ValidatorStep): OperationResults['chain.status'] {
     validators: step.set.members.length,
     oldestBlock: archive.blocks[0]?.height ?? null,
     mempool: sizeOf(mempool),
+    ...(mayBeNew && { mayBeNew }),
     ...pausesOf(tip.header),
   };
 }

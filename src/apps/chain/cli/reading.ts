@@ -59,9 +59,9 @@ async function keyProblems(standing: Standing): Promise<string[]> {
   return [`${node} is in the set under another vote key, and cannot vote: ${advice}`];
 }
 
-/** A suspended validator waits for a quorum of the others, which may never come. */
+/** A validator that began with an empty folder waits for a quorum of the others, which may never come. */
 function suspensionProblems(standing: Standing): string[] {
-  if (!('status' in standing) || standing.status.standing !== 'suspended') return [];
+  if (!('status' in standing) || standing.status.mayBeNew !== true) return [];
   const { node, height } = standing.status;
   const remedy = `set \`chain.neverVoted: { node: ${node}, height: ${height} }\`, and start it with an empty folder`;
   return [`${node} waits for a quorum of the other validators. If none can run, and it has never voted, ${remedy}`];

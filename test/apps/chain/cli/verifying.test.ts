@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { prove, rootOf, withChanges } from '../../../../src/protocols/chain/ledger/state-tree.ts';
+import { accountOf } from '../../../support/chain/validator-cluster.ts';
 import { readJson, ServedLedger } from './served-ledger.ts';
 
 /** A chain with a checkpoint at block 1, and a change of the set in block 4. */
@@ -163,8 +164,23 @@ it('status names a member that runs with another identity, before and after its 
   expect((await served.chain('status')).words).toContain('with the new key from the next election, at block 50');
 });
 
-it('status names the key that lets a suspended validator sign', async () => {
+it('status names the key that lets a suspended validator sign, only if that validator may be new', async () => {
   const served = await ServedLedger.open();
   served.forgeries['chain.status'] = (status) => ({ ...status, standing: 'suspended' });
+  expect((await served.chain('status')).json).toMatchObject({ warnings: [] });
+  served.forgeries['chain.status'] = (status) => ({ ...status, standing: 'suspended', mayBeNew: true });
   expect((await served.chain('status')).words).toContain('`chain.neverVoted: { node: validator-00, height: 1 }`');
+});
+
+it('a transfer whose fee does not cover its room is refused, with the fee that does', async () => {
+  const served = await ServedLedger.open();
+  const last = served.finals.pop()!;
+  const padding = Array.from({ length: 600 }, (_, index) => [`padding/${index}`, new Uint8Array(8_000)] as const);
+  served.finals.push({ ...last, ledger: { ...last.ledger, state: withChanges(last.ledger.state, padding) } });
+  served.finalize();
+  const pay = (...flags: string[]) => served.inWords('transfer', accountOf('carol'), '1', '--from', 'alice', ...flags);
+  const refused = await pay();
+  expect(refused).toMatchObject({ exitCode: 20, words: expect.stringContaining('roomUnpaid') });
+  const [, fee] = /add --fee (\d+)/u.exec(refused.words)!;
+  expect((await pay('--fee', fee!)).exitCode).toBe(0);
 });
