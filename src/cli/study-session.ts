@@ -6,8 +6,9 @@
  */
 import { availableParallelism } from 'node:os';
 import { memoryOfOneJob } from '../analysis/hunt/job-memory.ts';
-import type { LedgerEntry } from '../analysis/results/entry.ts';
+import type { LedgerEntry, RunKey } from '../analysis/results/entry.ts';
 import type { Ledger } from '../analysis/results/ledger.ts';
+import { chooseStamp } from '../analysis/results/unknown-inputs.ts';
 import { conduct, type Conducted, type StudyProgress } from '../analysis/study/conduct.ts';
 import { planStudy, type Planned, type StudyPlan } from '../analysis/study/plan.ts';
 import { commandOfRun } from '../analysis/study/run-command.ts';
@@ -36,12 +37,22 @@ const shownFailuresMax = 10;
 const shownNotesMax = 4;
 
 export class StudySession {
+  readonly #files: readonly string[];
   readonly #flags: StudyFlags;
   readonly #terminal: Terminal;
   readonly #ledger: Ledger;
   readonly #systems: readonly SystemDefinition[];
+  /** One stamp for all files and grids, so that `--resume` never mixes the runs of two commands. */
+  #stamp: ((digest: string) => string) | undefined;
 
-  constructor(flags: StudyFlags, terminal: Terminal, ledger: Ledger, systems: readonly SystemDefinition[]) {
+  constructor(
+    files: readonly string[],
+    flags: StudyFlags,
+    terminal: Terminal,
+    ledger: Ledger,
+    systems: readonly SystemDefinition[],
+  ) {
+    this.#files = files;
     this.#flags = flags;
     this.#terminal = terminal;
     this.#ledger = ledger;
@@ -59,6 +70,7 @@ export class StudySession {
     const { plan, notes } = planned;
     check(plan);
     if (this.#flags.quiet !== true) this.#introduce(plan, notes);
+    this.#stamp ??= await this.#chooseStamp(plan, file);
     const conducted = await this.#make(plan);
     const wallSeconds = (this.#terminal.nowMs() - fromMs) / 1_000;
     const entries = conducted.entries.filter((entry) => entry !== null);
@@ -99,14 +111,32 @@ export class StudySession {
     return dataFoldersOf(this.#terminal.environment);
   }
 
+  /** Undefined if the plan needs no stamp. A command that resumes looks for the latest stamp of all its plans. */
+  async #chooseStamp(plan: StudyPlan, planFile: string): Promise<((digest: string) => string) | undefined> {
+    const keys = listUnknownKeys(plan);
+    if (keys.length === 0) return undefined;
+    const { resume = false, again = false, gallery } = this.#flags;
+    if (!resume && !again) return chooseStamp(this.#ledger, keys, false);
+
+    const keysOfPlans = [keys];
+    for (const file of this.#files) {
+      for (const grid of gallery === undefined ? [plan.grid] : (['small', 'full'] as const)) {
+        if (file === planFile && grid === plan.grid) continue;
+        const planned = await this.#plan(file, grid);
+        if (planned.kind !== 'refused') keysOfPlans.push(listUnknownKeys(planned.plan));
+      }
+    }
+    return chooseStamp(this.#ledger, keysOfPlans.flat(), true);
+  }
+
   #make(plan: StudyPlan): Promise<Conducted> {
-    const { jobs = availableParallelism(), again = false, resume = false, quiet = false } = this.#flags;
+    const { jobs = availableParallelism(), again = false, quiet = false } = this.#flags;
     return conduct(plan, {
       ledger: this.#ledger,
       jobs,
       dataFolder: this.#dataFolder,
       again,
-      resumes: resume,
+      stamp: this.#stamp,
       signal: this.#terminal.interrupted,
       onProgress: new StudyProgressWriter(this.#terminal, quiet).show,
       memoryMebibytes: memoryOfOneJob(jobs),
@@ -129,6 +159,9 @@ export class StudySession {
     return summary;
   }
 }
+
+const listUnknownKeys = ({ runs }: StudyPlan): RunKey[] =>
+  runs.filter(({ hasUnknownInputs }) => hasUnknownInputs).map(({ key }) => key);
 
 function titleOf({ name, grid, world, cells, seeds, scenarioFile }: StudyPlan): string {
   const which = grid === 'small' ? ', on its small grid' : '';

@@ -45,7 +45,10 @@ export interface HuntScenario {
    * it.
    */
   readonly isProject?: true;
-  /** Set if its runs may depend on more than `digest` covers. A hunt by seeds then stamps that (`stampPlan`). */
+  /**
+   * Set if its runs may depend on more than `digest` covers. A hunt by seeds then ends the digest with the time at which
+   * it began, so that it reuses no earlier run (`stampPlan`).
+   */
   readonly hasUnknownInputs?: true;
   /** The failures that the hunt counts without failing for them. Absent if there are none. */
   readonly knownFailures?: readonly ListedFailure[];

@@ -10,7 +10,6 @@ import { abortedFigures, lostFigures } from '../processes/lost.ts';
 import { makeRuns, type LostRun, type MadeRun } from '../processes/worker-pool.ts';
 import type { LedgerEntry, RunKey } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
-import { chooseStamp } from '../results/unknown-inputs.ts';
 import { figureName, type ChosenMeasure } from './measures/define.ts';
 import type { PlannedRun, StudyPlan } from './plan.ts';
 
@@ -30,8 +29,8 @@ export interface ConductOptions {
   readonly dataFolder: string | undefined;
   /** Also executes the runs that are already in the ledger, and compares their traces. */
   readonly again: boolean;
-  /** Also reuses the runs with unknown inputs that the last study has made. */
-  readonly resumes?: boolean;
+  /** Stamps the keys of runs with unknown inputs (results/unknown-inputs.ts). */
+  readonly stamp?: ((digest: string) => string) | undefined;
   readonly signal: AbortSignal;
   /** Called after each run, and once before the first. */
   readonly onProgress: (progress: StudyProgress) => void;
@@ -68,11 +67,9 @@ export function isFailure({ verdict, evidence }: Pick<LedgerEntry, 'verdict' | '
 
 /** Runs a planned study to its end or interruption. */
 export async function conduct(plan: StudyPlan, options: ConductOptions): Promise<Conducted> {
-  const { ledger, again, resumes = false } = options;
-  const unknownKeys = plan.runs.filter(({ hasUnknownInputs }) => hasUnknownInputs).map(({ key }) => key);
-  const stamp = chooseStamp(ledger, unknownKeys, resumes || again);
+  const { stamp } = options;
   const runs = plan.runs.map((run) =>
-    run.hasUnknownInputs ? { ...run, key: { ...run.key, scenario: stamp(run.key.scenario) } } : run,
+    stamp && run.hasUnknownInputs ? { ...run, key: { ...run.key, scenario: stamp(run.key.scenario) } } : run,
   );
   return new Conduct({ ...plan, runs }, options).toTheEnd();
 }

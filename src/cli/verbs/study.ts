@@ -47,7 +47,7 @@ export async function study(
   refuseContradictions(files, flags);
   const ledger = await Ledger.open(flags.ledger);
   try {
-    const session = new StudySession(flags, terminal, ledger, systems);
+    const session = new StudySession(files, flags, terminal, ledger, systems);
     return flags.gallery === undefined
       ? await makeEach(files, flags, session, terminal)
       : await makeGallery(files, { ...flags, gallery: flags.gallery }, session, terminal);

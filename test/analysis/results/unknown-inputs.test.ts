@@ -60,3 +60,44 @@ test.each(['hunt mischief.yaml --seeds 1..1', 'study study.yaml'])(
     expect(await passes('--resume')).toBe(false);
   },
 );
+
+test.each([
+  ['study.yaml', 'other.yaml'],
+  ['other.yaml', 'study.yaml'],
+])('study %s %s --resume takes no run from before the last command', async (...files) => {
+  const { folder, breakIt } = makeProject();
+  writeFileSync(join(folder, 'other.yaml'), JSON.stringify({ ...smallStudy, name: 'other', seeds: 2 }));
+  const study = (...words: string[]) =>
+    orreryHere(['study', ...words, '--jobs', '1', '--set', 'axes.ticks.values=[1]'], { folder });
+  expect((await study('other.yaml')).stdout).toMatch(/study=other .* failed=0/u);
+
+  // This leaves the ledger as a command does that is interrupted before other.yaml.
+  breakIt();
+  await study('study.yaml');
+  expect((await study(...files, '--resume')).stdout).toMatch(/study=other .* failed=1/u);
+});
+
+test('a hunt that would begin anew advises --resume with --verbose', async () => {
+  const folder = temporaryFolder();
+  const role = `
+    import 'node:fs';
+    import { protocol, role } from 'orrery';
+    const start = (node) => {
+      node.observe('began', {});
+      const draw = node.random();
+      if (draw < 0.25) throw new Error('first');
+      if (draw < 0.5) throw new Error('second');
+      if (draw < 0.75) throw new Error('third');
+      throw new Error('fourth');
+    };
+    export default role('broken', { protocol: protocol('broken', { messages: {}, observations: { began: {} } }), start });`;
+  writeFileSync(join(folder, 'role.ts'), role);
+  writeScenario(folder, {
+    name: 'broken',
+    nodes: { broken: 1 },
+    roles: { broken: './role.ts' },
+    expect: [{ sometimes: 'began' }],
+  });
+  const { stdout, stderr } = await orreryHere('hunt mischief.yaml --seeds 1..12 --jobs 1'.split(' '), { folder });
+  expect(stdout + stderr).toContain('Add --verbose --resume to see more');
+});

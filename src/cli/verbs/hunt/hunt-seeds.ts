@@ -129,6 +129,9 @@ async function writeResults(
   return { result, digests, failedRuns, lines, json: () => huntJson(results) };
 }
 
+/** Whether a repeated hunt needs `--resume` to find its runs in the ledger. */
+const isStamped = ({ scenarios }: HuntPlan): boolean => scenarios.some(({ hasUnknownInputs }) => hasUnknownInputs);
+
 /** The digest of a hunt, or its whole table if the user asks for that or needs it to see why nothing was decided. */
 function listResultLines(results: HuntResults, digests: readonly ScenarioDigest[], flags: HuntFlags): string[] {
   if (flags.verbose === true || flags.coverage !== undefined) return huntLines(results, digests);
@@ -138,7 +141,8 @@ function listResultLines(results: HuntResults, digests: readonly ScenarioDigest[
   if (isUndecided && !areProjects) return huntLines({ ...results, coverage: [] }, digests);
 
   const hidesFailures = digests.some(({ failures }) => failures.length > shownFailuresMax);
-  return [...digestLines(digests), ...(hidesFailures ? ['Add --verbose to see more of the failures.'] : [])];
+  const flagsToAdd = isStamped(results.plan) && flags.resume !== true ? '--verbose --resume' : '--verbose';
+  return [...digestLines(digests), ...(hidesFailures ? [`Add ${flagsToAdd} to see more of the failures.`] : [])];
 }
 
 /** The seeds that the flags name, or the slice of them. */
@@ -197,8 +201,7 @@ const pasteLines: PasteLines = ({ file, overrides, namesSeed }, seed) => {
 function earlyEndMessages({ interrupted, timeIsUp, plan, tallies }: HuntResults): string[] {
   const runs = tallies.reduce((sum, tally) => sum + tally.runs, 0);
   const all = plan.seeds.length * plan.scenarios.length;
-  const isStamped = runs > 0 && plan.scenarios.some(({ hasUnknownInputs }) => hasUnknownInputs);
-  const rest = `${runs} of ${all} runs are in the ledger, and ${describeResuming(isStamped)}.`;
+  const rest = `${runs} of ${all} runs are in the ledger, and ${describeResuming(runs > 0 && isStamped(plan))}.`;
   if (interrupted) return [`Interrupted: ${rest}`];
   return timeIsUp && runs < all ? [`Time is up: ${rest}`] : [];
 }
