@@ -143,7 +143,8 @@ function describeRemedy(plan: StudyPlan, fixed: readonly TrainingSeed[]): string
   if (kept !== undefined) {
     return (
       `Another seed may split the data anew, and score the model of ${kept.trainedModel} on rows that it has ` +
-      `learned. Only if it has learned none of these data, add "alsoSeeded: [${kept.path}]" to the study.`
+      `learned. Only if it has learned none of these data, add "alsoSeeded: [${kept.path}]" to the study. ` +
+      'A model that Orrery has trained on other data of yours also needs "heldOutIsNew: true" beside start.'
     );
   }
   if (fixed.every(({ source }) => source === 'axis')) {

@@ -12,7 +12,8 @@
  *   is 0. For classes, `outputs` has their names in the order of the model's outputs.
  * - `orrery.rows`: without `privacy` and `consent`: the number of rows, and hashes of their labels and of up to 1,024
  *   rows, by which `start` recognises those data.
- * - `orrery.split`: likewise, one hash of all data and of their split, by which `start` knows that it may score.
+ * - `orrery.split`: without `privacy` and `consent`: one hash of all data and of their split, by which `start` knows
+ *   that it may score.
  * - `orrery.privacy`: for federated rounds: `none`, or the settings on which an artifact rests.
  * - `orrery.personal`: present if the model has learned from enrolled rows or the data of sites.
  * - `orrery.base`, `orrery.base.sha256`: the frozen tensors that the model needs, and the file lacks.

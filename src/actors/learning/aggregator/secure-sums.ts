@@ -443,7 +443,10 @@ function abandonSum(step: AggregatorStep): void {
   step.set({ secureSum: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason }) });
 }
 
-/** Workers decline so in a second training without a reset, and after their own restore or the committee's. */
+/**
+ * Why workers refuse to mask an update. That happens in a second training without a reset, and after a restore of the
+ * workers or of the committee.
+ */
 const describeMaskedBefore = (round: number): string =>
   `workers may have masked an update for round ${round} before, and mask no second one: ` +
   'before another training, stop each worker and run `orrery privacy reset` on its folder';

@@ -46,7 +46,10 @@ function selectPlacingWords(scenarioText: string | undefined, overrides: unknown
   return [select('name'), machines, machines.length > 0 && select('nodes')];
 }
 
-/** Orrery 0.5.0 recorded no volumes, so only the same words show that its nodes keep theirs. Throws `CommandRefused`. */
+/**
+ * Orrery 0.5.0 recorded no volumes, so its nodes are known to keep theirs only if the keys that decide the volumes are
+ * unchanged. Throws `CommandRefused` otherwise.
+ */
 function refuseUnrecordedMoves({ scenarioText, overrides }: Placing, out: string): void {
   const read = (name: string): string | undefined => contentOf(join(out, name))?.toString();
   const former = selectPlacingWords(read('scenario.yaml'), readYaml(read('node.yaml'))['set']);

@@ -17,7 +17,7 @@ import { noteNeededPersons, warnOfFewPersons, type PreparedPrivateTraining } fro
 import { defined } from '../round-commit/carried.ts';
 import { findContribution, LineageSchema, sumWeights } from '../training/contributions.ts';
 import { asTrainedSection } from '../training/provenance.ts';
-import { hasOtherSplit, otherSplitWarning } from '../training/resumed-split.ts';
+import { hasOtherSplit, warnOfOtherSplit } from '../training/resumed-split.ts';
 import { EarlierFigures, siteMeanNames } from '../training/site-figures.ts';
 import { hasAllFigures, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
 import type { StrategyOptions } from '../training/strategy.ts';
@@ -204,7 +204,7 @@ export function makeResult(
   const history = { ...readHistory(received), ...observed };
   const overfittingWarnings = warnOfOverfitting(result, history, section, way.key);
   const convergenceWarnings = warnOfConvergence(result, received.earlier, section, way.key);
-  const splitWarnings = isUnscored ? [otherSplitWarning] : [];
+  const splitWarnings = isUnscored ? [warnOfOtherSplit(asTrainedSection(section).modelProvenance)] : [];
   const warnings = [
     ...splitWarnings,
     ...noiseWarnings,

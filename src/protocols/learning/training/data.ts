@@ -105,7 +105,8 @@ function provenanceOf(
   const { encoding, misfit, askingConsent, identifying = [], consentsChangeOn, hasSameScaling, splitMark } = found;
   const metadata = readStartMetadata(raw, input.files) ?? {};
   const isOfSameTable = hasSameScaling === true || found.hasOtherSplit === true;
-  const hasOtherSplit = found.hasOtherSplit === true || mayHaveLearnedHeldOut(raw, input.files, splitMark);
+  const isSplitUnknown = found.hasOtherSplit !== true && mayHaveLearnedHeldOut(raw, input.files, splitMark);
+  const hasOtherSplit = found.hasOtherSplit === true || isSplitUnknown;
   const startsOnSameRows = isOfSameTable || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
@@ -119,6 +120,7 @@ function provenanceOf(
     ...(isPersonal(metadata) && { startsPersonal: true }),
     ...(startsOnSameRows && { startsOnSameRows }),
     ...(hasOtherSplit && { hasOtherSplit }),
+    ...(isSplitUnknown && { isSplitUnknown }),
   };
   return Object.keys(modelProvenance).length > 0 ? { modelProvenance } : {};
 }

@@ -24,7 +24,7 @@ export const provenanceMetadataKeys = {
   seed: 'orrery.seed',
   /** The `RowMarks` of a user's data set. They have no noise and cannot be erased, so `privacy` and `consent` omit them. */
   rows: 'orrery.rows',
-  /** One hash of all data and of their split (start-split.ts). It is omitted likewise, and if the model has no score. */
+  /** One hash of all data and of their split (start-split.ts). Omitted like `rows`, and if the model has no score. */
   split: 'orrery.split',
   /**
    * Present if the model has learned from real persons' data, in this training or an earlier one: from a site's data,
@@ -82,6 +82,8 @@ export type SectionProvenance = {
   readonly earlierSplit?: RecordedSplit;
   /** Whether this run may hold out rows from which its first weights have learned. */
   readonly hasOtherSplit?: boolean;
+  /** Whether that is only because Orrery cannot tell, so that `heldOutIsNew` decides. */
+  readonly isSplitUnknown?: boolean;
   /** For a user's own roles: the pieces of the run's file that lists who has which rows. */
   readonly rowList?: readonly BlobRef[];
 };

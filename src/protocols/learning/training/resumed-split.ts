@@ -92,4 +92,7 @@ export const hasOtherSplit = (section: ValueMap): boolean =>
 
 export const whyUnscored = 'the earlier run may have trained on rows that this run holds out';
 
-export const otherSplitWarning = `The model has no held-out score, because ${whyUnscored}. For a score, keep the earlier split, or train without resume and start. ${heldOutIsNewAdvice}`;
+export function warnOfOtherSplit({ isSplitUnknown = false }: SectionProvenance = {}): string {
+  const warning = `The model has no held-out score, because ${whyUnscored}. For a score, keep the earlier split, or train without resume and start.`;
+  return isSplitUnknown ? `${warning} ${heldOutIsNewAdvice}` : warning;
+}

@@ -28,6 +28,7 @@ async function findScored(training: object, change: Change): Promise<boolean[]> 
 
   const { evaluation, warnings = [] } = project.readJson('second/metrics.json');
   const isWarned = warnings.some((warning: string) => warning.includes('has no held-out score'));
+  expect(warnings.join()).not.toContain('heldOutIsNew');
   const hasMeasure = /accuracy \d/u.test(printed);
   return [
     evaluation !== undefined,
@@ -103,6 +104,17 @@ test.each<[string, object, object, boolean]>([
   await project.run('second', { ...now, start: 'first/model.safetensors' });
   expect('evaluation' in project.readJson('second/metrics.json')).toBe(isScored);
   expect(hasColumn(project, 'second', 'accuracy')).toBe(isScored);
+});
+
+test.each([
+  [{ dataset: 'csv:other.csv' }, true],
+  [{ seed: 5 }, false],
+])('after a start with %o, heldOutIsNew is advised: %s', async (keys, isAdvised) => {
+  const project = new ResumedProject({ rounds: 1 });
+  project.write('other.csv', makeTable(100, 500));
+  await project.run('first', {});
+  await project.run('second', { ...keys, start: 'first/model.safetensors' });
+  expect(project.read('second/metrics.json').includes('heldOutIsNew')).toBe(isAdvised);
 });
 
 test('simulated sites score the model of start only while they hold out the same rows', async () => {
