@@ -55,7 +55,9 @@ export async function findingOfSecondRun(
     const asksAgain = files !== undefined && repeatablePoolOf(files) !== undefined;
     const arguments_ = ['run', scenario, '--out', second, ...(asksAgain ? [] : ['--kept-answers']), ...flags];
     // Answers that are kept as checksums need the program, which may start again if this run was allowed to start it.
-    const isTrusted = files !== undefined && typeof programOf(files)?.pool === 'object';
+    // Without a program, the permission covers only the roles, which this run has executed already.
+    const program = files && programOf(files);
+    const isTrusted = files !== undefined && (program === undefined || typeof program.pool === 'object');
     const env = { ...process.env, ...(isTrusted && { [trustVariable]: '1' }) };
     const verdict = await verdictOfProcess(arguments_, env, signal);
     if (typeof verdict !== 'string' && verdict.verdict === 'aborted') {

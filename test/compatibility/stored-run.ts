@@ -62,6 +62,7 @@ export async function expectOpenRun(place: Place, run: string): Promise<void> {
 
 /** Expects the scenario in a run's folder to give the run's verdict again. The new run is in the folder `again`. */
 export async function expectSameVerdict(place: Place, run: string): Promise<void> {
+  trustRuns(); // The upgrade step for a run of own roles whose project is gone.
   const line = `run ${run}/scenario.resolved.yaml --world sim --no-report --quiet --json --out again`;
   const { stdout, stderr } = await orreryHere(line.split(' '), place);
   expect(JSON.parse(stdout), stderr).toMatchObject({ verdict: readVerdict(place, run).verdict });

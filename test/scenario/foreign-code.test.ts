@@ -45,9 +45,11 @@ test('no command executes the code of a foreign run without permission', async (
   cpSync(join(await makeRun(), 'run'), run, { recursive: true });
   appendFileSync(join(run, 'roles/ping.ts'), leaveMark(client.root));
 
-  for (const verb of ['replay', 'why', 'shrink']) {
-    const { exitCode, stderr } = await orreryHere([verb, 'runs/ping/1'], { folder: client.root });
-    expect([exitCode, stderr], verb).toEqual([2, expect.stringContaining(refusal)]);
+  const ofFolder = ['replay', 'why', 'shrink'].map((verb) => `${verb} runs/ping/1`);
+  const ofFile = ['run', 'hunt --seeds 1..1'].map((verb) => `${verb} runs/ping/1/scenario.resolved.yaml`);
+  for (const command of [...ofFolder, ...ofFile]) {
+    const { exitCode, stderr } = await orreryHere(command.split(' '), { folder: client.root });
+    expect([exitCode, stderr], command).toEqual([2, expect.stringContaining(refusal)]);
   }
   await client.serve();
   expect(await client.json('runs/ping%2F1')).toMatchObject({ scenario: 'ping' });
@@ -70,6 +72,47 @@ test('a run needs no permission if its code is that of the project, or if it was
   appendFileSync(join(folder, 'ping.ts'), '// Changed.\n');
   await expectReplay(folder, 'run');
   expect((await orreryHere(['replay', 'received'], { folder })).stderr).toContain(refusal);
+});
+
+/** A project whose role and program lie in `code`, and whose role imports a package. */
+function makeCheckout(): string {
+  const folder = temporaryFolder();
+  const scenario = {
+    name: 'ping',
+    roles: { pinger: './code/ping.ts', ponger: './code/ping.ts', app: { program: './code/app.js' } },
+    nodes: { pinger: 1, ponger: 1, app: 1 },
+    expect: [{ eventually: 'answered' }],
+    limits: { virtualTime: '50ms' },
+  };
+  mkdirSync(join(folder, 'code'));
+  writeFileSync(join(folder, 'code/ping.ts'), `import 'helper/index.mjs';\n${ping}`);
+  writeFileSync(join(folder, 'code/app.js'), 'setInterval(() => {}, 1_000);');
+  writeFileSync(join(folder, 'ping.yaml'), JSON.stringify(scenario));
+  installHelper(folder, '');
+  return folder;
+}
+
+function installHelper(folder: string, code: string): void {
+  mkdirSync(join(folder, 'node_modules/helper'), { recursive: true });
+  writeFileSync(join(folder, 'node_modules/helper/index.mjs'), code);
+}
+
+test('a run from elsewhere executes the same files of the working folder, and never its own packages', async () => {
+  const [remote, local, edited, run] = [makeCheckout(), makeCheckout(), makeCheckout(), join(temporaryFolder(), 'a/b')];
+  await orreryHere(['run', 'ping.yaml', '--no-report'], { folder: remote });
+  cpSync(join(remote, 'runs/ping/1'), run, { recursive: true });
+  installHelper(run, leaveMark(run));
+  await expectReplay(local, run);
+
+  appendFileSync(join(local, 'code/app.js'), 'console.log(1);');
+  expect((await orreryHere(['replay', run], { folder: local })).stderr).toContain(refusal);
+
+  // Node has cached another version of the original, so only the copy could be imported.
+  appendFileSync(join(edited, 'code/ping.ts'), '// Changed.\n');
+  await orreryHere(['run', 'ping.yaml', '--no-report'], { folder: edited });
+  cpSync(join(remote, 'code'), join(edited, 'code'), { recursive: true });
+  expect((await orreryHere(['replay', run], { folder: edited })).stderr).toContain(refusal);
+  expect(existsSync(join(run, 'executed'))).toBe(false);
 });
 
 const upgrade = { id: 'up', at: '1s', upgrade: { nodes: { worker: 1 }, to: '../code.ts' } };

@@ -26,6 +26,7 @@ import { problemText, type Problem } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { refuseForeignCode } from '../../scenario/roles/foreign-code.ts';
 import { roleFileDigest } from '../../scenario/roles/role-files.ts';
 import type { WorstCase } from '../../scenario/rule-search.ts';
 import { foreignCommand } from '../../scenario/subprocesses/foreign-command.ts';
@@ -250,6 +251,7 @@ export async function planScenario(
     systems,
     refuseModule,
     variables,
+    ...refuseForeignCode(file),
   });
   if (loaded.kind === 'refused') return loaded;
   // The processes that make the runs read no environment variables, so the switches become overrides.

@@ -20,6 +20,7 @@ import { nearestWord } from '../../scenario/nearest-word.ts';
 import { problemText, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { isLiveWorld, type ResolvedScenario } from '../../scenario/resolved.ts';
+import { refuseForeignCode } from '../../scenario/roles/foreign-code.ts';
 import { programKey } from '../../scenario/subprocesses/programs.ts';
 import type { Change } from '../../scenario/text/overrides.ts';
 import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
@@ -225,7 +226,8 @@ class Planner {
       const message = `${sectionWord} stands for no section: give each value of one axis a "section", as in section: training`;
       return this.#refuse([{ at: unplaced.value.at, path: unplaced.path.join('.'), message }], cell);
     }
-    const loaded = await loadScenario({ file: this.#scenarioFile, overrides: [], changes, systems, variables });
+    const file = this.#scenarioFile;
+    const loaded = await loadScenario({ file, overrides: [], changes, systems, variables, ...refuseForeignCode(file) });
     if (loaded.kind === 'refused') return this.#refuse(loaded.problems, cell);
     if (!this.#trainingSeeds.has(cell)) {
       // Only the loaded scenario says which sections train, so the first run of a cell may have to be loaded again.

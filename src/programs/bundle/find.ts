@@ -1,6 +1,7 @@
 /** Finds the bundle that a scenario's `program` means: that of a source file, or one that a run folder holds. */
 import { dirname, resolve } from 'node:path';
 import { isPostgresFile } from '../../kernel/user-code/program-placeholders.ts';
+import { listOriginalPlaces } from '../../platform/original-places.ts';
 import { isImage } from '../program.ts';
 import { bundleOf, digestOfBundle, rootOfBundle, type FoundBundle } from './cache.ts';
 import { dataFilesOf, namesPackage } from './data-files.ts';
@@ -61,9 +62,15 @@ export async function findCode(
   inputs.add(file);
   const stored = readStoredBundle(file);
   if (typeof stored === 'string') return stored;
-  const source = resolve(dirname(file), stored.source);
-  const current = canCompare(source, start) ? await wholeBundleOf(source, dataFiles, new Set(), start) : 'gone';
-  const isCurrent = typeof current !== 'string' && current.digest === stored.digest;
-  // Only the project has the ignored files that a variant of the run may read.
-  return { ...(isCurrent ? current : stored), source, isCurrent };
+  const recorded = resolve(dirname(file), stored.source);
+  // To bundle a whole project takes long, and cannot give the bundle of a single file.
+  const places = listOriginalPlaces(dirname(file), stored.source).filter(
+    (place) => place !== resolve('.') || place === recorded || isImage(stored.bundle),
+  );
+  for (const source of places) {
+    const current = canCompare(source, start) ? await wholeBundleOf(source, dataFiles, new Set(), start) : 'gone';
+    // Only the project has the ignored files that a variant of the run may read.
+    if (typeof current !== 'string' && current.digest === stored.digest) return { ...current, source, isCurrent: true };
+  }
+  return { ...stored, source: recorded, isCurrent: false };
 }

@@ -13,7 +13,8 @@ import { fileOfRole, isProgramPath } from '../programs/program-roles.ts';
 import { currentProgram } from '../programs/stored-programs.ts';
 import { isOwnRun } from '../subprocesses/own-runs.ts';
 import { isStoredScenario, trustVariable } from '../subprocesses/programs.ts';
-import { isInside, sourceRoot, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
+import { moduleAt } from './role-files.ts';
+import { isInside, sourceRoot } from './stored-roles.ts';
 
 /** The file that is executed for a path. Unchanged originals are preferred to copies. Undefined if there is no code. */
 function findExecutedFile(path: string): string | undefined {
@@ -23,9 +24,12 @@ function findExecutedFile(path: string): string | undefined {
     const program = fileOfRole(currentProgram(path));
     return existsSync(program) ? realpathSync(program) : program;
   }
-  const stored = storedRolesAt(path);
-  const file = (stored && unchangedOriginal(path, stored)) ?? path;
-  return existsSync(file) ? realpathSync(file) : undefined;
+  if (!existsSync(path)) return undefined;
+  try {
+    return realpathSync(moduleAt(path)?.file ?? path);
+  } catch {
+    return realpathSync(path); // The import says why the file cannot be read.
+  }
 }
 
 /** The part of a request to load `scenarioFile` that refuses foreign code, if that is the scenario of a run. */

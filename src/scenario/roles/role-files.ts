@@ -236,7 +236,7 @@ interface FoundModule {
  * Where to import a module's current content from; undefined if this process has cached an older version and cannot
  * reload it.
  */
-function moduleAt(path: string): FoundModule | undefined {
+export function moduleAt(path: string): FoundModule | undefined {
   const stored = storedRolesAt(path);
   const file = (stored === undefined ? undefined : unchangedOriginal(path, stored)) ?? path;
   const digest = toHex(roleFileDigest(file));

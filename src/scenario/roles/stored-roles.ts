@@ -2,8 +2,8 @@
  * Copies the role files of a run into its folder, so that the run can be replayed without its project.
  *
  * A copy has the same text as its original, so the run keeps its id. The `package.json` beside the copies records the
- * folder of the originals, and the path from there to Orrery's modules. The originals are imported as long as they are
- * unchanged. The copies are used once the project has changed, moved or been deleted (stored-role-imports.ts).
+ * folder of the originals, and the path from there to Orrery's modules. The originals, or the same files in the working
+ * folder, are imported as long as they are unchanged. Otherwise the copies are used (stored-role-imports.ts).
  */
 import { existsSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
@@ -14,6 +14,7 @@ import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { IgnoreRules } from '../../platform/ignored-files.ts';
+import { listOriginalPlaces } from '../../platform/original-places.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 
 /** The subfolder of a run that holds the copies of the scenario's own roles. */
@@ -36,7 +37,7 @@ const Manifest = Schema.Struct({
 /** The absolute paths that belong to a run's copies. `folder` holds the copies. */
 export interface StoredRoles {
   readonly folder: string;
-  /** The folder that held the originals. */
+  /** The folder that holds the unchanged originals, or else the one that held them. */
   readonly from: string;
   /** The folder to which a copy's imports of Orrery's modules by path lead. It need not exist. */
   readonly source: string;
@@ -58,7 +59,10 @@ export function storedRolesAt(path: string): StoredRoles | undefined {
     const manifest = Option.getOrUndefined(Schema.decodeUnknownOption(Schema.fromJsonString(Manifest))(text));
     if (manifest === undefined) continue;
     const { from, source } = manifest.orrery;
-    return { folder, from: resolve(folder, from), source: resolve(folder, source) };
+    const originals = listOriginalPlaces(folder, from).find(
+      (place) => !isInside(dirname(folder), place) && hasSameFiles(place, folder),
+    );
+    return { folder, from: originals ?? resolve(folder, from), source: resolve(folder, source) };
   }
   return undefined;
 }
@@ -71,16 +75,22 @@ const namesIn = (folder: string): string[] =>
     .filter((name) => name !== manifestName)
     .sort();
 
-/** The path of a copy's original, provided that all originals still equal their copies. */
-export function unchangedOriginal(path: string, { folder, from }: StoredRoles): string | undefined {
+/** Whether every copy in `folder` has an equal original in `from`. */
+function hasSameFiles(from: string, folder: string): boolean {
   const isUnchanged = (name: string): boolean => {
     const original = join(from, name);
     return (
-      statSync(original, { throwIfNoEntry: false })?.isFile() === true &&
+      existsSync(original) &&
+      statSync(original).isFile() &&
       equalBytes(readFileSync(original), readFileSync(join(folder, name)))
     );
   };
-  return namesIn(folder).every(isUnchanged) ? join(from, relative(folder, path)) : undefined;
+  return namesIn(folder).every(isUnchanged);
+}
+
+/** The path of a copy's original, provided that all originals still equal their copies. */
+export function unchangedOriginal(path: string, { folder, from }: StoredRoles): string | undefined {
+  return hasSameFiles(from, folder) ? join(from, relative(folder, path)) : undefined;
 }
 
 /**

@@ -31,6 +31,7 @@ import { loadScenario, type Loaded } from '../../../scenario/load.ts';
 import { prepare } from '../../../scenario/prepare.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { startSeedOf } from '../../../scenario/resolved.ts';
+import { refuseForeignCode } from '../../../scenario/roles/foreign-code.ts';
 import type { Variables } from '../../../scenario/switches.ts';
 import type { CheckedFile } from '../check-summary.ts';
 import type { LoadedModel, RefusedModel } from '../load-model.ts';
@@ -67,7 +68,7 @@ export interface OpenScenario {
 export async function openScenario(request: ScenarioRequest): Promise<OpenScenario | RefusedModel> {
   const { file, sets, budgets = [], systems, variables } = request;
   labelUserLogs();
-  const loaded = await loadScenario({ file, overrides: sets, systems, variables });
+  const loaded = await loadScenario({ file, overrides: sets, systems, variables, ...refuseForeignCode(file) });
   if (loaded.kind === 'refused') return { kind: 'refused', name: '-', messages: loaded.problems.map(problemText) };
   const { scenario, registry, words, place } = loaded;
   const refuse = (...messages: string[]): RefusedModel => ({ kind: 'refused', name: scenario.name, messages });

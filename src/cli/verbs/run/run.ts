@@ -17,6 +17,7 @@ import { loadScenario } from '../../../scenario/load.ts';
 import { loadSystems } from '../../../scenario/needed-systems.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
 import { isLiveWorld, type ResolvedScenario } from '../../../scenario/resolved.ts';
+import { refuseForeignCode } from '../../../scenario/roles/foreign-code.ts';
 import { overridesOf } from '../../../scenario/switches.ts';
 import { carrierNoteText } from '../../../scenario/warnings.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
@@ -55,6 +56,7 @@ export async function runScenario(file: string, flags: RunFlags, surroundings: S
       systems,
       recreates: live !== undefined,
       resumedFolder: earlier?.folder,
+      ...refuseForeignCode(file),
       ...(seed === undefined ? {} : { seed }),
       ...(world === undefined ? {} : { world }),
     });

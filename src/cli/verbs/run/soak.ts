@@ -27,6 +27,7 @@ import { loadScenario } from '../../../scenario/load.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { refuseForeignCode } from '../../../scenario/roles/foreign-code.ts';
 import { youngerKey } from '../../../scenario/top-level-keys.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { scenarioFile, shownPath } from '../../../terminal/scenario-names.ts';
@@ -137,6 +138,7 @@ async function networkOf(
     overrides: flags.set,
     variables: terminal.environment,
     world: 'tcp',
+    ...refuseForeignCode(file),
   });
   if (loaded.kind === 'refused') throw refused(loaded.problems);
   for (const note of loaded.notes) terminal.words(note);
