@@ -75,14 +75,21 @@ export function endProperty(measure: MeasureSource, bound: MeasureBound, isOfMod
   };
 }
 
-/** The property of any bound on a measure that the run withholds. It is never met, and its finding quotes no value. */
+/**
+ * The property of any bound on a measure that the run withholds. It is never met, and its finding quotes no value. A
+ * run that has finished its work fails, as it does with a value that misses the bound.
+ */
 export function withheldProperty(measure: MeasureSource, bound: MeasureBound, because: string): Property<null> {
   return {
     name: measureWords(measure.name, bound),
     kind: 'eventually',
     watches: [finalMeasuresKind],
     start: () => null,
-    observe: () => ({ ...unmet, because }),
+    observe(_, observation) {
+      if (!isKind(observation, finalMeasuresKind)) return irrelevant;
+      const { awaitsNoNode, abandoned = [] } = observation.data;
+      return { ...unmet, expired: awaitsNoNode && abandoned.length === 0, because };
+    },
   };
 }
 

@@ -102,7 +102,7 @@ test.for([
   expect(new Set(project.calls().map(({ pid }) => pid)).size).toBe(1);
 
   copyFileSync(join(project.folder, 'run/model.safetensors'), join(project.folder, 'earlier.safetensors'));
-  expect(await project.pass('--set', 'training.start=earlier.safetensors')).not.toContain('other data');
+  expect(await project.pass('--set', 'training.start=earlier.safetensors')).not.toContain('data that differ');
   expect((await project.orrery('data', 'predict', 'earlier.safetensors', 'reviews.jsonl')).stderr).toContain(
     'model of text',
   );

@@ -81,6 +81,7 @@ describe('a scenario that is wrong', () => {
       /small\.yaml:5:14: committee\.quorum: two quorums of 1 of 3 aggregators need not share one \(1 \+ 1 <= 3\)/u,
     ],
     ['an unknown dataset', 'model: bowl', 'dataset: minst', /training\.dataset: unknown word "minst"/u],
+    ['a table without its format', 'model: bowl', 'dataset: pool.csv', /did you mean "csv:pool\.csv"\?/u],
     [
       'an unknown adversary',
       'network:',

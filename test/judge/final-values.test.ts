@@ -44,10 +44,18 @@ test.each([
   expect(judgeEnd(run)).toMatchObject({ applies: true, holds });
 });
 
-test('work whose nodes have all died neither meets a bound nor fails it, and a withheld measure never meets one', () => {
+test('work whose nodes have all died neither meets a bound nor fails it', () => {
   expect(judgeEnd({ end: { abandoned: ['client-00'] } })).toMatchObject({ applies: false, isInconclusive: true });
   expect(judgeEnd({ end: { abandoned: [] } })).toMatchObject({ applies: true, holds: true });
-  expect(withheldProperty(measure, bound, 'private').observe()).toMatchObject({ applies: true, holds: false });
+});
+
+test.each([
+  [{ awaitsNoNode: true }, true],
+  [{ awaitsNoNode: false }, false],
+  [{ awaitsNoNode: true, abandoned: ['client-00'] }, false],
+])('a withheld measure meets no bound, and with the end %o that is a failure: %s', (end, expired) => {
+  const outcome = withheldProperty(measure, bound, 'private').observe(null, observed(9, '', finalMeasuresKind, end));
+  expect(outcome).toMatchObject({ applies: true, holds: false, expired });
 });
 
 test('the fact of a final value is its measurement in the highest round, at the first node', () => {

@@ -21,6 +21,10 @@ export const fileEndings: Readonly<Record<OwnFormat, RegExp>> = {
   jsonl: /\.(?:jsonl|ndjson)(?:\.gz)?$/iu,
 };
 
+/** The format that the extension of a file stands for, such as `csv` for `pets.tsv`. */
+export const formatOfName = (name: string): OwnFormat | undefined =>
+  ownFormats.find((format) => fileEndings[format].test(name));
+
 export interface ImageSize {
   readonly height: number;
   readonly width: number;

@@ -6,6 +6,7 @@ import { withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { classesMax, sampleSideMax } from '../../ml/data/dataset.ts';
 import { datasets } from '../../ml/data/datasets.ts';
 import {
+  formatOfName,
   isTableFormat,
   ownFormats,
   ownName,
@@ -136,10 +137,20 @@ export const wordsOfFormats: readonly {
   { what: 'data of your own', formats: ownFormats, words: ['missing', 'features', 'testData'] },
 ];
 
+/** What a user means who names a file without its format: `csv:pets.csv` for `pets.csv`. */
+function withFormat(word: string): string | undefined {
+  const format = formatOfName(word);
+  const isBareFile = format !== undefined && format !== 'images' && !word.includes(':');
+  return isBareFile && Schema.is(FilePath)(word) ? `${format}:${word}` : undefined;
+}
+
 /** The key `dataset`, with the further names that a way of training knows. */
 export const datasetWord = (...further: readonly string[]) =>
   withDefault(
-    Schema.Union([Schema.Literals([...datasets.map(({ name }) => name), ...further]), OwnDataset]),
+    Schema.Union([
+      Schema.Literals([...datasets.map(({ name }) => name), ...further]).annotate({ suggest: withFormat }),
+      OwnDataset,
+    ]),
     'digits',
   ).annotateKey(about('The data set; the quadratic model needs none.'));
 

@@ -98,7 +98,7 @@ function describeEdition(root: SourceNode, registry: Registry, { file, underWay 
       underWay !== undefined && readEdition(root, registry) === undefined
         ? `Write "edition: ${keptEdition}" into that file, so that a node with an empty folder has the same defaults.`
         : `A new training in a new folder, without an edition, gets today's defaults.`;
-    return [`The training of ${file} keeps the defaults of edition ${keptEdition}, with which it began. ${remedy}`];
+    return [`${file}: The training keeps the defaults of edition ${keptEdition}, with which it began. ${remedy}`];
   }
 
   const edition = readEdition(root, registry) ?? lastEdition;

@@ -4,7 +4,8 @@
  *
  * Works for any Effect Schema, so that sections of protocols and roles get the same messages as
  * built-in keys. A schema helps with annotations: `expected` is the right form of a text, and
- * `title` on a struct or a union of literals says what its keys or literals are ("role").
+ * `title` on a struct or a union of literals says what its keys or literals are ("role"). `suggest` on
+ * such a union is a function from an unknown word to the value that was probably meant, or to undefined.
  */
 import * as Result from 'effect/Result';
 import * as AST from 'effect/SchemaAST';
@@ -147,7 +148,8 @@ const listedLettersMax = 80;
 function describeExpectedValue(path: KeyPath, ast: AST.AST, actual: unknown): SchemaProblem {
   const literals = literalsOf(ast);
   if (typeof actual === 'string' && literals.length > 0) {
-    const nearest = nearestWord(actual, literals);
+    const suggest = ast.annotations?.['suggest'] as ((word: string) => string | undefined) | undefined;
+    const nearest = suggest?.(actual) ?? nearestWord(actual, literals);
     const words = [...literals, ...otherForms(ast)].join(', ');
     const list = literals.join(', ').length <= listedLettersMax ? `: expected ${words}` : '';
     const listedBy = ast.annotations?.['listedBy'];

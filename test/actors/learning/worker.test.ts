@@ -93,6 +93,14 @@ describe('a worker with a shard on disk', () => {
   const records = { shard: { aggregator: 'aggregator-00', shard: blobNamed('5', 900), samples: 200 } };
   const kept = { ...accepted, shard: null, kept: true };
 
+  it("at a site reports the site's rows, and not the limit that the aggregator has sent", () => {
+    const configuration = configurationWith();
+    const training = { ...(configuration['training'] as object), sites: { samplesMax: 200 }, site: { samples: 24 } };
+    const actor = new SteppedActor(worker, 'worker-00', { ...configuration, training }, 1);
+    actor.tell({ type: 'restored', records, damaged: [] });
+    expect(actor.commands.filter(({ type }) => type === 'record')).toMatchObject([{ data: { samples: 24 } }]);
+  });
+
   it('names what it holds, and trains on it without having it sent again', () => {
     const actor = new SteppedActor(worker, 'worker-00', configurationWith(), 1).tell({
       type: 'restored',

@@ -51,12 +51,17 @@ function followRedirect(step: WorkerStep, { message }: EventOf<'Redirected'>): v
 
 // Getting a shard.
 
+/** A site has its own rows. The aggregator's number is only the most samples that the site may claim. */
+function countOwnSamples({ state: { options } }: WorkerStep, shard: StoredShard): number {
+  return options.sites === undefined ? shard.samples : siteDataOf(options).samples;
+}
+
 /** Restores the shard from disk, so that no aggregator has to compute or send it again. */
 function restoreShard(step: WorkerStep, { records }: EventOf<'restored'>): void {
   const storedShard = storedShardOf(records);
   if (storedShard === undefined) return;
   step.set({ storedShard, aggregator: storedShard.aggregator });
-  step.observe('worker-resumed', { samples: storedShard.samples });
+  step.observe('worker-resumed', { samples: countOwnSamples(step, storedShard) });
 }
 
 function askToJoin(step: WorkerStep): void {
@@ -92,10 +97,8 @@ function saveShard(step: WorkerStep): void {
 
 /** Confirms that the shard is on disk. Only then may the aggregator count on this worker. */
 function confirmJoin(step: WorkerStep): void {
-  const { storedShard, attempt, options } = step.state;
-  const assignedSamples = present(storedShard, 'the shard that was saved').samples;
-  // A site has its own rows. The aggregator's number is only the most samples that the site may claim.
-  const samples = options.sites === undefined ? assignedSamples : siteDataOf(options).samples;
+  const { storedShard, attempt } = step.state;
+  const samples = countOwnSamples(step, present(storedShard, 'the shard that was saved'));
   step.set({ attempt: 0, ...resetOnAnswer });
   step.observe('shard-stored', { samples });
   step.send(aggregatorOf(step.state), { kind: 'JoinConfirmed', attempt });

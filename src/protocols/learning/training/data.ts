@@ -23,6 +23,7 @@ import { describeConsentFeature } from './consent-features.ts';
 import { describePersonFeature, refuseDividedPersons } from './data-persons.ts';
 import { fitToEarlier, type EarlierFit } from './earlier-fit.ts';
 import {
+  differentDataNote,
   defaultTrainingSeed,
   readStartMetadata,
   encodingIn,
@@ -107,6 +108,7 @@ function provenanceOf(
   const isOfSameTable = hasSameScaling === true || found.hasOtherSplit === true;
   const isSplitUnknown = found.hasOtherSplit !== true && mayHaveLearnedHeldOut(raw, input.files, splitMark);
   const hasOtherSplit = found.hasOtherSplit === true || isSplitUnknown;
+  const startsWithoutSplit = hasOtherSplit && !(provenanceMetadataKeys.split in metadata);
   const startsOnSameRows = isOfSameTable || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
@@ -121,6 +123,7 @@ function provenanceOf(
     ...(startsOnSameRows && { startsOnSameRows }),
     ...(hasOtherSplit && { hasOtherSplit }),
     ...(isSplitUnknown && { isSplitUnknown }),
+    ...(startsWithoutSplit && { startsWithoutSplit }),
   };
   return Object.keys(modelProvenance).length > 0 ? { modelProvenance } : {};
 }
@@ -152,7 +155,7 @@ function notesOnEarlierModel(raw: RawDataOptions, input: Pick<PrepareInput, 'fil
   const hasEncoding = encodingIn(metadata) !== undefined;
   if (hasEncoding && format !== undefined) {
     const { differences = [] } = loadTrainAndTest(raw, input);
-    return differences.length === 0 ? [] : [['The earlier model was trained on other data.', ...differences].join(' ')];
+    return differences.length === 0 ? [] : [[differentDataNote, ...differences].join(' ')];
   }
   const earlier = hasEncoding ? 'data of your own' : metadata[provenanceMetadataKeys.dataset];
   if (earlier === raw.dataset) return [];

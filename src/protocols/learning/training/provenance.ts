@@ -84,6 +84,8 @@ export type SectionProvenance = {
   readonly hasOtherSplit?: boolean;
   /** Whether that is only because Orrery cannot tell, so that `heldOutIsNew` decides. */
   readonly isSplitUnknown?: boolean;
+  /** Whether the file of `start` also shows no split, so that keeping the earlier one would give no score. */
+  readonly startsWithoutSplit?: boolean;
   /** For a user's own roles: the pieces of the run's file that lists who has which rows. */
   readonly rowList?: readonly BlobRef[];
 };
@@ -103,6 +105,10 @@ export const asTrainedSection = (section: ValueMap): ValueMap & TrainedSection =
 /** Whether the data are a table whose training rows may not be those of the model that the training starts from. */
 export const hasOtherTable = ({ encoding, startsOnSameRows = false }: SectionProvenance = {}): boolean =>
   Boolean(parseEncoding(encoding)?.columns) && !startsOnSameRows;
+
+/** Begins the note on data that are encoded otherwise than those of the first weights. Another order is enough for that. */
+export const differentDataNote =
+  'The earlier model was trained on data that differ from these, if only in their order or split.';
 
 /** Adds its probable cause to a message about tensors that do not fit. */
 export const withMisfit = (message: string, { misfit }: SectionProvenance = {}): string =>

@@ -92,7 +92,17 @@ export const hasOtherSplit = (section: ValueMap): boolean =>
 
 export const whyUnscored = 'the earlier run may have trained on rows that this run holds out';
 
-export function warnOfOtherSplit({ isSplitUnknown = false }: SectionProvenance = {}): string {
-  const warning = `The model has no held-out score, because ${whyUnscored}. For a score, keep the earlier split, or train without resume and start.`;
+/** Names only the remedies that can give this training a score. */
+export function warnOfOtherSplit(provenance: SectionProvenance = {}): string {
+  const { rowMarks, earlierSplit, isSplitUnknown = false, startsWithoutSplit = false } = provenance;
+  // Only data that Orrery reads and deals itself have marks, and only they take `testData`.
+  const takesTestData = rowMarks !== undefined;
+  const hasOneSplit = !startsWithoutSplit && earlierSplit?.isMixed !== true;
+  const remedies = [
+    ...(takesTestData ? ['give testData beside start, with rows that the model has never seen'] : []),
+    ...(hasOneSplit ? ['keep the earlier data, order and split'] : []),
+    'train without resume and start',
+  ];
+  const warning = `The model has no held-out score, because ${whyUnscored}. For a score, ${remedies.join(', or ')}.`;
   return isSplitUnknown ? `${warning} ${heldOutIsNewAdvice}` : warning;
 }

@@ -34,7 +34,13 @@ import { ownOptionsOf } from '../../data-sets/words.ts';
 import type { RawPrivateOptions } from '../private-training/options.ts';
 import { fitToEarlier, type EarlierFit } from './earlier-fit.ts';
 import { chooseSteps } from './local-work.ts';
-import { readStartMetadata, encodingIn, asTrainedSection, type RawStartOptions } from './provenance.ts';
+import {
+  differentDataNote,
+  readStartMetadata,
+  encodingIn,
+  asTrainedSection,
+  type RawStartOptions,
+} from './provenance.ts';
 import { nameOfSite, notesOnSiteFeature, refuseSiteFeature, refuseSwappedNames } from './site-feature.ts';
 import { hasAllFigures, noisesMetrics } from './site-metrics.ts';
 import {
@@ -456,6 +462,6 @@ export function notesOnSites(raw: RawOptions, input: Files): readonly string[] {
   if (unusedSites.length > 0) {
     siteNotes.push(`Sites without a worker are left out: ${fewOf(unusedSites)}. Raise nodes.${role}.`);
   }
-  const modelNotes = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
+  const modelNotes = notes.length === 0 ? [] : [[differentDataNote, ...notes].join(' ')];
   return [...notesOnSiteFeature(raw), ...siteNotes, ...modelNotes].map((note) => printable(note));
 }

@@ -38,4 +38,4 @@ export function mayHaveLearnedHeldOut(
 
 /** What a user can do about a score that is withheld for that reason. */
 export const heldOutIsNewAdvice =
-  'If the model of start has learned none of the held-out rows, write heldOutIsNew: true beside start.';
+  'Write heldOutIsNew: true beside start only if its model has never seen the held-out rows, and not for a reordered or edited table.';

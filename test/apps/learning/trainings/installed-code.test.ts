@@ -2,7 +2,11 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, expect, test } from 'vitest';
 import { systems } from '../../../../src/actors/systems.ts';
-import { admitScenario, type Installation } from '../../../../src/apps/learning/trainings/installed-code.ts';
+import {
+  admitScenario,
+  withoutPlace,
+  type Installation,
+} from '../../../../src/apps/learning/trainings/installed-code.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { loadScenario } from '../../../../src/scenario/load.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -57,6 +61,13 @@ test('a site takes what its owner has listed', async () => {
   for (const command of installed) await admit(atSites(command));
   await admit({ training: { model: './other.mjs' } });
   expect(hasImported()).toBe(true);
+});
+
+test('the note on an earlier edition names no file that does not exist', async () => {
+  const { notes } = await site().admit({ ...atSites('python train.py'), edition: 1 });
+  expect(notes.map(withoutPlace)).toContainEqual(
+    expect.stringMatching(/^The training keeps the defaults of edition 1/u),
+  );
 });
 
 test('a node that takes the summary needs neither the trainer nor the data', async () => {

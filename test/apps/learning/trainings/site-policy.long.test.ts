@@ -29,6 +29,7 @@ test('an owner approves one training and declines the next, and its log has what
 
   await site.says("training 1 (study) waits for this site's owner");
   expect(await request()).toMatch(/^Training 1 \(study\) waits.*label: outcome.*48 samples for training/su);
+  expect(await request()).not.toMatch(/already taken|brings code/u);
   expect(await request()).toContain('\nUpdates are masked: aggregators see only sums over at least 2 sites');
   await site.says('Updates are masked');
   await expect.poll(() => net.training('list'), patiently).toBe('1  study  preparing, waits for worker-00\n');

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { copyStorage } from '../../../../src/live/node/storage/node-copy.ts';
 import { patients, readingSites, tableSites } from '../../../support/learning/site-project.ts';
+import { orreryHere } from '../../../support/orrery-here.ts';
 import { patiently } from '../../../support/patience.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
 import { coordinator, federation, scenarioText } from './federation.ts';
@@ -42,7 +43,11 @@ test('a site declines a trainer that it has not installed, the others go on, and
   appendFileSync(net.at('site-2/node.yaml'), `trainer: ${JSON.stringify(trainer)}\n`);
   net.write('other.yaml', scenarioText({ trainer: `${trainer} --more` }, 3));
   await net.training('submit other.yaml --set name=other');
-  expect(await net.training('submit net.yaml --wait')).toContain('3  study-3  finished, round 2');
+  const again = await orreryHere('node training submit net.yaml --wait --config live'.split(' '), {
+    folder: net.at('.'),
+  });
+  expect(again.stdout).toContain('3  study-3  finished, round 2');
+  expect(again.stderr).toContain('The name "study" was already taken, so this training is named "study-3".');
   expect(await net.listed(2)).toMatchObject({ state: 'failed', reason: 'every worker has declined it' });
   for (const index of sites.keys()) expect(weightOf(await net.modelAt(index, 'study-3'))).toBeCloseTo(4, 4);
   expect(existsSync(net.at('site-2/started'))).toBe(true);

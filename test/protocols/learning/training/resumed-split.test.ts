@@ -117,6 +117,26 @@ test.each([
   expect(project.read('second/metrics.json').includes('heldOutIsNew')).toBe(isAdvised);
 });
 
+test('a withheld score fails its bound, and only remedies that work are advised', async () => {
+  const project = new ResumedProject({ rounds: 1 });
+  const readRemedies = (run: string) =>
+    project.read(`${run}/metrics.json`).match(/testData|keep the earlier|heldOutIsNew/gu);
+  await project.run('first', {});
+  project.write('table.csv', reordered);
+  const bounded = { expect: [{ atEnd: { accuracy: '>= 0' } }] };
+  const { exitCode, stderr } = await project.attempt('second', { start: 'first/model.safetensors' }, '', bounded);
+  expect([exitCode, stderr]).toEqual([20, expect.stringMatching(/✗.*\s+the\s+model\s+has\s+no\s+held-out/u)]);
+  expect(readRemedies('second')).toEqual(['testData', 'keep the earlier', 'heldOutIsNew']);
+
+  const start = 'second/model.safetensors';
+  await project.run('third', { start });
+  await project.run('resumed', { rounds: 2 }, '--resume third');
+  expect(['third', 'resumed'].map(readRemedies)).toEqual([['testData'], ['testData']]);
+  project.write('other.csv', makeTable(100, 500));
+  await project.run('tested', { start, testData: 'other.csv' });
+  expect(project.readJson('tested/metrics.json')).toHaveProperty('evaluation');
+});
+
 test('simulated sites score the model of start only while they hold out the same rows', async () => {
   const project = new ResumedProject({ ...atSites, rounds: 1 });
   await project.run('first', {});
@@ -131,6 +151,7 @@ test('simulated sites score the model of start only while they hold out the same
   expect(await findScores('same')).toEqual([true, true]);
   project.write('sites/site-0/rows.csv', reordered);
   expect(await findScores('edited')).toEqual([false, false]);
+  expect(project.read('edited/metrics.json')).not.toContain('testData');
   expect(await findScores('stated', { heldOutIsNew: true })).toEqual([true, true]);
 });
 

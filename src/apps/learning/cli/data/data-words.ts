@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { datasets } from '../../../../ml/data/datasets.ts';
-import { fileEndings, isArrayFile, ownFormats, ownName, type OwnFormat } from '../../../../ml/data/own-options.ts';
+import { formatOfName, isArrayFile, ownFormats, ownName, type OwnFormat } from '../../../../ml/data/own-options.ts';
 import { namesJson } from '../../../../ml/data/table/table-file.ts';
 import { imageSideMax, type ReadingOptions } from '../../../../protocols/data-sets/words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
@@ -61,9 +61,6 @@ export function dataWordsOf(
     },
   };
 }
-
-const formatOfName = (name: string): OwnFormat | undefined =>
-  ownFormats.find((format) => fileEndings[format].test(name));
 
 /** Follows the first inner folder down to a data file. A folder of images may hold tables too, so images win. */
 function firstFormatIn(folder: string): OwnFormat | undefined {

@@ -12,6 +12,7 @@ import { refusalOfProblems } from '../../../../terminal/registrar-client.ts';
 import type { NodeVerbFlags } from '../../../../terminal/surroundings.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
 import { readRequest, saveAnswer, type ApprovalRequest } from '../../trainings/approval.ts';
+import { explainRenaming } from './renaming.ts';
 
 /** Without `training`, it shows what the site is asked to do, and answers nothing. */
 export async function answerTraining(
@@ -39,9 +40,8 @@ export async function answerTraining(
   const { number, name } = request;
   if (training === undefined) return showRequest(request, config, terminal);
   if (training !== String(number) && training !== name) {
-    throw new CommandRefused(
-      printable(`the training that waits at ${id} is ${number} (${name}), and not "${training}"`),
-    );
+    const refusal = printable(`the training that waits at ${id} is ${number} (${name}), and not "${training}"`);
+    throw new CommandRefused([refusal, ...explainRenaming(name, JSON.parse(request.scenario))].join('\n'));
   }
   orRefuse('write', data, () => saveAnswer(data, request, isApproved));
   const code = request.code === undefined ? '' : `, with the code of the digest ${request.code}`;
@@ -49,9 +49,15 @@ export async function answerTraining(
   return exitCodes.pass;
 }
 
-function showRequest({ number, name, scenario, notes }: ApprovalRequest, config: string, terminal: Terminal): number {
+function showRequest(request: ApprovalRequest, config: string, terminal: Terminal): number {
+  const { number, name, notes, code } = request;
+  const scenario = JSON.parse(request.scenario);
   terminal.result(printable(`Training ${number} (${name}) waits for your answer.`));
-  terminal.result(printableLines(yamlText(JSON.parse(scenario)).trimEnd()));
+  for (const line of explainRenaming(name, scenario)) terminal.result(line);
+  if (code !== undefined) {
+    terminal.result('It brings code. That code, and what will leave this site, follow the scenario.');
+  }
+  terminal.result(printableLines(yamlText(scenario).trimEnd()));
   for (const note of notes) terminal.result(note.split('\t').map(printable).join('\t'));
   for (const answer of ['approve', 'decline']) {
     terminal.words(`  npx orrery node training ${answer} ${number} --config ${shellWord(config)}`);

@@ -38,6 +38,7 @@ import {
 } from '../../trainings/submission.ts';
 import { digestOfCode } from '../../trainings/submitted-code.ts';
 import { packCode } from './pack-code.ts';
+import { explainRenaming } from './renaming.ts';
 
 export interface TrainingFlags {
   readonly set?: readonly string[];
@@ -66,6 +67,7 @@ export async function submit(command: TrainingCommand): Promise<number> {
   const options = { signal: terminal.interrupted };
   const uploaded = summary && { summary: await upload(summary, command) };
   const training = await client.call('training.submit', { scenario: travellingText(words), ...uploaded }, options);
+  for (const line of explainRenaming(training.name, words)) terminal.words(line);
   return flags.wait === true ? follow(training, command) : show([training], command);
 }
 
@@ -150,7 +152,7 @@ export async function fetch(command: TrainingCommand): Promise<number> {
   const { number, name, state, files } = training;
   if (files.length === 0) {
     const why = hasTrainingEnded(training)
-      ? `has ${state} without a model here; aggregators and peers keep any in models/${name}`
+      ? `has ${state} without a model at this node. If an aggregator or a peer has saved one, it is in models/${name} in that node's folder`
       : `is ${state}: wait for its end`;
     throw new CommandRefused(`training ${number} (${name}) ${why}`);
   }
