@@ -152,7 +152,7 @@ class Trial {
   #findUsersText(place: string, situation: string): string {
     const copies = [...this.files()].filter(([name, text]) => !isDraft(name) && text.includes(usersText));
     const found = copies.find(([name]) => name === place) ?? copies[0];
-    assert.isDefined(found, `the user's file is kept: ${situation}`);
+    assert.isDefined(found, `the user's ${place} is kept: ${situation}`);
     return found[0];
   }
 }

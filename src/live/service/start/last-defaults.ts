@@ -24,6 +24,9 @@ import { hasRunIn } from '../machine/member-places.ts';
 const format = 1;
 const LastDefaults = Schema.Struct({ format: Schema.Literal(format), defaults: KeptDefaults });
 
+const readText = (file: string): string =>
+  orRefuseAs(NodeFolderRefused, 'read', file, () => readFileSync(file, 'utf8'));
+
 /** What a node's folder says of the work that it has begun. Throws `NodeFolderRefused`. */
 export function readUnderWay({ id, data }: Pick<NodeConfiguration, 'id' | 'data'>): UnderWay {
   // The nodes of a machine have their folders below `data`.
@@ -33,7 +36,7 @@ export function readUnderWay({ id, data }: Pick<NodeConfiguration, 'id' | 'data'
   const file = join(folder, lastDefaultsName);
   // Only Orrery 0.5.0 and earlier versions have run a node without writing the file.
   if (!existsSync(file)) return { unmarkedEdition: firstEdition };
-  const content: unknown = parseJson(orRefuseAs(NodeFolderRefused, 'read', file, () => readFileSync(file, 'utf8')));
+  const content: unknown = parseJson(readText(file));
   if (Schema.is(LastDefaults)(content)) return { lastStart: content.defaults as KeptDefaults };
 
   const remedy = `put back a copy, or replace its content by {"format":${format},"defaults":{}} to use the scenario alone`;
@@ -44,8 +47,14 @@ export function readUnderWay({ id, data }: Pick<NodeConfiguration, 'id' | 'data'
 export function saveLastDefaults(folder: string, defaults: KeptDefaults): void {
   const file = join(folder, lastDefaultsName);
   const text = `${JSON.stringify({ format, defaults })}\n`;
+  const before = existsSync(file) ? readText(file) : undefined;
+  if (before === text) return;
+  // A new folder may hold a user's file of that name.
+  if (before !== undefined && !Schema.is(LastDefaults)(parseJson(before))) {
+    throw new NodeFolderRefused(`${file} is not a node's file, and the node needs that name: move the file away`, file);
+  }
+
   orRefuseAs(NodeFolderRefused, 'write to', folder, () => {
-    if (existsSync(file) && readFileSync(file, 'utf8') === text) return;
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     keepFolderOutOfGit(folder, allFileNames);
     replaceFile(file, text, { mode: 0o600, flush: true });
