@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { stopIdlePrograms } from '../../../src/platform/subprocesses/program-pool.ts';
 import { probedRules, ruleNames, type Rule } from '../../../src/protocols/flower/rules.ts';
 import { needs } from '../../support/python.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -124,6 +125,12 @@ test.for(apis)('with the %s API, a mean of metrics must allow for missing replie
   expect([...(await huntProject(project, config, { firstSeed: seed, seeds: seed })).failures]).toEqual([]);
 });
 
+test('a head that is taken from one reply is no noise, which would have to grow as replies get fewer', async () => {
+  const { notes, failures } = await huntProject(project, { api: 'legacy', method: 'HeadOfAnyReply' }, { seeds: 8 });
+  expect(notes).not.toContain('noise');
+  expect([...failures]).toEqual([]);
+});
+
 test('a counter among the arrays does not keep the rules from being learned', async () => {
   const { notes } = await probe({});
   expect(notes).toContain('next model = mean weighted by num-examples');
@@ -139,6 +146,8 @@ test.for(probedRules)('the probe %s can be turned off', async (rule) => {
 
 test('the probes train no more often than the run, and not at all if they are off', async () => {
   const countTrainings = async (overrides: string[]): Promise<[number, string]> => {
+    // A Python computes its runs 2, 16 and so on twice, to check them. As in a real hunt, this run must be its first.
+    await stopIdlePrograms();
     const log = join(temporaryFolder(), 'trainings');
     const { notes } = await probe({ method: 'ManySettings', rounds: 2, log }, overrides);
     return [readFileSync(log).length, notes];

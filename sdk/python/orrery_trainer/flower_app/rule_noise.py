@@ -17,6 +17,7 @@ FREEDOM_MIN = 3  # The degrees of freedom that an estimate of the noise needs.
 # Sound noise looks too small with a chance below e^-14, about one in a million.
 SURPRISE_MIN = 14
 MARGIN = 0.95  # This share of the expected noise is enough.
+UNEXPLAINED_SHARE_MIN = 0.01  # Of the noise, if each array is explained on its own.
 
 
 class Shifted(Traffic):
@@ -39,12 +40,20 @@ class _Measurement(NamedTuple):
     step: Step
 
 
-def _measure_noise(step: Step) -> "tuple[float, int]":
-    """The standard deviation, and its degrees of freedom."""
-    rows = np.array([step.model.values, *stack(step.replies)])
-    rest = step.following.values - project(step.following.values, rows)[0]
+def _measure_noise(step: Step, places: "np.ndarray | slice" = slice(None)) -> "tuple[float, int]":
+    """The standard deviation among the sampled weights at `places`, and its degrees of freedom."""
+    rows, following = np.array([step.model.values, *stack(step.replies)])[:, places], step.following.values[places]
+    rest = following - project(following, rows)[0]
     freedom = max(0, rest.size - np.linalg.matrix_rank(rows, 1e-7 * np.linalg.norm(rows, 2)))
     return math.sqrt(rest @ rest / max(1, freedom)), int(freedom)
+
+
+def _is_explained_by_array(step: Step) -> bool:
+    """Whether the noise only seems so, because arrays are combined differently, such as a head that is taken from one reply."""
+    keys = step.model.list_keys()
+    noises = [_measure_noise(step, keys == key) for key, _ in step.model.layout]
+    measured = [noise for noise, freedom in noises if freedom >= FREEDOM_MIN]
+    return bool(measured) and max(measured) < UNEXPLAINED_SHARE_MIN * _measure_noise(step)[0]
 
 
 def _measure_gain(step: Step, shifted: Step) -> "float | None":
@@ -69,6 +78,8 @@ def learn_noise(pairs: "list[tuple[Step, Step]]") -> "dict | None":
         return None
     noises, gains = [_measure_noise(step) for step, _ in pairs], [_measure_gain(*pair) for pair in pairs]
     if not all(gains) or min(freedom for _, freedom in noises) < FREEDOM_MIN:
+        return None
+    if any(_is_explained_by_array(step) for step, _ in pairs):
         return None
     samples = sum(freedom for _, freedom in noises)
     scale = math.sqrt(sum(noise**2 * freedom for noise, freedom in noises) / samples)
