@@ -41,7 +41,12 @@ export const stockBugs: readonly StockBug[] = [
     file: 'subjects.py',
     fault: allFail,
   },
-  { subject: 'server.strategy.QFedAvg', config: { without: 'evaluate_fn' }, error: 'NameError', file: 'qfedavg.py' },
+  {
+    subject: 'server.strategy.QFedAvg',
+    config: { without: 'evaluate_fn' },
+    error: 'UnboundLocalError',
+    file: 'qfedavg.py',
+  },
   { subject: 'server.strategy.FedXgbNnAvg', error: 'TypeError', file: 'fedxgb_nn_avg.py' },
   { subject: 'client.mod.message_size_mod', config: { status: '' }, error: 'ValueError', file: 'comms_mods.py' },
   ...['Server', 'Client'].map((side) => ({
