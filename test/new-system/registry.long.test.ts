@@ -12,7 +12,7 @@ import { echoFiles } from './echo-files.ts';
 const registry = 'src/actors/systems.ts';
 
 const copied = [
-  '{src,bin,assets,docs,examples,models,reports,scenarios,soaks}',
+  '{src,bin,assets,docs,examples,reports,scenarios}',
   '*.{json,ts,md}',
   'tools/!(api-reference)',
   'test/!(compatibility)',

@@ -9,7 +9,7 @@ export const cases: SystemCases = {
   appliedKeys: {
     asynchronous: `dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel
-      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start rate trainer
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start heldOutIsNew rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
       adaptivePenalty

@@ -10,7 +10,7 @@ export const cases: SystemCases = {
     chain: 'statusEvery snapshotEvery keepBlocks mempool checkpointFrom neverVoted',
     chainTraining: `dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel
-      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start rate seed
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start heldOutIsNew rate seed
       rounds localEpochs batch momentum roundTimeout reward deadlineBlocks watchers`,
     ledger: `rules open signatures validators stake stakes leaders turns balance balances supply council minimumFee
       feeBurnBps feeTreasuryBps blockReward epochBlocks unbondingBlocks stakePerPower minimumStake setSizeMax

@@ -51,7 +51,7 @@ export const cases: SystemCases = {
     membership: 'announceEvery presenceTimeout exchangeEvery retryAfter',
     training: `dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel inputs
-      channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start rate trainer
+      channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start heldOutIsNew rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds quorum roundTimeout joinTimeout selection resting earlyStopping resume
       aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize

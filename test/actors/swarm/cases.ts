@@ -25,7 +25,7 @@ export const cases: SystemCases = {
   appliedKeys: {
     'gossip-averaging': `dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel
-      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start rate trainer
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start heldOutIsNew rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
       adaptivePenalty
@@ -35,7 +35,7 @@ export const cases: SystemCases = {
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
     swarm: `method dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel
-      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start rate trainer
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase tiedTwice start heldOutIsNew rate trainer
       trainerConfig trainerTimeout trainerProcesses figures trainAlone joinTimeout
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
       adaptivePenalty
