@@ -9,6 +9,7 @@ import { talkAgain } from './properties.ts';
 
 const here = 'test/programs/own-transport';
 const fix = '    peerStore: { maxAddressAge: Infinity, maxPeerAge: Infinity },\n';
+const storeAddresses = 'await node.peerStore.patch(peerId, { multiaddrs });';
 
 /** A whole day takes minutes, so only `--all` has it. */
 const [span, set] =
@@ -23,17 +24,25 @@ test(`the transport keeps its promises for ${span} under faults`, async () => {
   expect(run.sometimes['link-down']).toBeGreaterThan(0);
 });
 
-/** A copy of the project in which libp2p lets addresses expire, as it does by default. */
+function replaceIn(file: string, before: string, after: string): void {
+  const text = readFileSync(file, 'utf8');
+  expect(text).toContain(before);
+  writeFileSync(file, text.replace(before, after));
+}
+
+/**
+ * A copy of the project in which libp2p lets addresses expire, as it does by default. libp2p renews an expired address
+ * that is stored again, so the copy also stores addresses only for a peer that libp2p does not know yet.
+ */
 function projectWithoutFix(): string {
   const folder = temporaryFolder();
   for (const path of ['package.json', 'src', here]) {
     cpSync(join(repositoryRoot, path), join(folder, path), { recursive: true });
   }
   symlinkSync(join(repositoryRoot, 'node_modules'), join(folder, 'node_modules'));
-  const file = join(folder, 'src/live/node/transport/libp2p-node.ts');
-  const text = readFileSync(file, 'utf8');
-  expect(text).toContain(fix);
-  writeFileSync(file, text.replace(fix, ''));
+  const transport = join(folder, 'src/live/node/transport');
+  replaceIn(join(transport, 'libp2p-node.ts'), fix, '');
+  replaceIn(join(transport, 'dial.ts'), storeAddresses, `if (!(await node.peerStore.has(peerId))) ${storeAddresses}`);
   return folder;
 }
 
