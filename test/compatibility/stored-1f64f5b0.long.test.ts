@@ -12,6 +12,7 @@ import { limits } from '../../src/kernel/limits.ts';
 import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { readHunts } from '../../src/report/hunt/recent.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
+import { trustRuns } from '../support/trust-runs.ts';
 import { expectWholeRun, ReleaseProject } from './release-project.ts';
 import { expectOpenRun, expectReadableRun, expectSameVerdict } from './stored-run.ts';
 
@@ -28,6 +29,7 @@ describe('a run folder', () => {
 
   test('whose copy of a role has a deep import is read, and runs again when that import is upgraded', async () => {
     await expectReadableRun(project, 'runs/resumed');
+    trustRuns(); // The project's own copy of the role is upgraded, so it differs from the run's.
     const { stderr } = await project.orrery('replay runs/resumed --quiet');
     expect(stderr).toContain('imports "orrery/protocols/training/model", which is not a public module');
     copyFileSync(join(project.folder, 'src/linear-svm.ts'), join(project.folder, 'runs/resumed/roles/linear-svm.ts'));

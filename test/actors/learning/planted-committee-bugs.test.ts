@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
 import { applyRaftOutcome } from '../../../src/actors/learning/aggregator/raft-member.ts';
-import { actionOf, type EventOf } from '../../../src/actors/learning/aggregator/step.ts';
+import { actionsOf, type EventOf } from '../../../src/actors/learning/aggregator/step.ts';
 import { mapRows, rowOf } from '../../../src/actors/learning/roster.ts';
 import type { RoleAction } from '../../../src/authoring/actors/define.ts';
 import { present } from '../../../src/kernel/assert.ts';
@@ -124,19 +124,21 @@ it('a takeover that forgets an update is found', () => {
 });
 
 it('a restore from the wrong checkpoint is found', () => {
-  const restoringOldest = actionOf((step, event: EventOf<'restored'>) => {
-    const { agreement, committee } = step.state;
-    applyRaftOutcome(
-      step,
-      restoreMember(
-        agreement,
-        event.records,
-        event.damaged,
-        committee,
-        step.mono,
-        (found) => [...found].sort((a, b) => a.checkpoint.index - b.checkpoint.index)[0],
-      ),
-    );
+  const { restoringOldest } = actionsOf({
+    restoringOldest: (step, event: EventOf<'restored'>) => {
+      const { agreement, committee } = step.state;
+      applyRaftOutcome(
+        step,
+        restoreMember(
+          agreement,
+          event.records,
+          event.damaged,
+          committee,
+          step.mono,
+          (found) => [...found].sort((a, b) => a.checkpoint.index - b.checkpoint.index)[0],
+        ),
+      );
+    },
   });
   expectFound('a restored member takes its newest checkpoint', { restoreSeat: restoringOldest }, chaos);
 });

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
 import { applyRaftOutcome } from '../../../src/actors/learning/aggregator/raft-member.ts';
-import { actionOf, type EventOf } from '../../../src/actors/learning/aggregator/step.ts';
+import { actionsOf, type EventOf } from '../../../src/actors/learning/aggregator/step.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import { shrinkScenario } from '../../../src/analysis/shrink/shrink.ts';
 import { tell } from '../../../src/analysis/shrink/tell.ts';
@@ -24,19 +24,21 @@ const never = new AbortController().signal;
 const seedsMax = 20;
 
 /** Who restores takes the oldest checkpoint of its disk. */
-const restoringOldest = actionOf((step, event: EventOf<'restored'>) => {
-  const { agreement, committee } = step.state;
-  applyRaftOutcome(
-    step,
-    restoreMember(
-      agreement,
-      event.records,
-      event.damaged,
-      committee,
-      step.mono,
-      (found) => [...found].sort((a, b) => a.checkpoint.index - b.checkpoint.index)[0],
-    ),
-  );
+const { restoringOldest } = actionsOf({
+  restoringOldest: (step, event: EventOf<'restored'>) => {
+    const { agreement, committee } = step.state;
+    applyRaftOutcome(
+      step,
+      restoreMember(
+        agreement,
+        event.records,
+        event.damaged,
+        committee,
+        step.mono,
+        (found) => [...found].sort((a, b) => a.checkpoint.index - b.checkpoint.index)[0],
+      ),
+    );
+  },
 });
 
 /** Two members are enough for a commit. */
