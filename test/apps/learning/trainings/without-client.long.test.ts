@@ -48,9 +48,13 @@ test.each([
     start(`site-${index}`);
   }
 
-  const declined = `${role}-02 declined: ${key}.trainer: "${trainer}" is not installed`;
-  expect(await done('node training wait --config live')).toContain(declined);
-  expect(await done('node training submit net.yaml --set name=next --wait --config live')).toContain(declined);
+  const lacksTrainer = `${key}.trainer: "${trainer}" is not installed`;
+  expect(await done('node training wait --config live')).toContain(`${role}-02 declined: ${lacksTrainer}`);
+  // A submitted training also brings the trainer's file, so the site gives both of its reasons.
+  const submitted = await done('node training submit net.yaml --set name=next --wait --config live');
+  const declined = submitted.split('\n').find((line) => line.includes(`${role}-02 declined: `));
+  expect(declined).toContain('takes no submitted code');
+  expect(declined).toContain(lacksTrainer);
   await done('node training fetch --config live');
 
   const model = at(`site-2/${role}-02/models/next/model.safetensors`);
