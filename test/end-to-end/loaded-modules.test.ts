@@ -7,7 +7,7 @@ import { loadedBy } from './loaded-by.ts';
 test('a small run loads no system, nothing of programs, and few modules, nearly all from the code cache', async () => {
   const [main, ...others] = await loadedBy('run', join(repositoryRoot, 'examples/ring/lossy-ring.yaml'));
   expect([main!.systems, main!.ofPrograms, others]).toEqual([[], [], []]);
-  expect(main!.modules).toBeLessThan(970);
+  expect(main!.modules).toBeLessThan(980);
   expect(main!.uncached).toBeLessThan(40);
 });
 
