@@ -71,6 +71,8 @@ test('a chain of rules 1 adopts rules 2, and a validator replaces its key while 
   });
   await adoptRules2(network);
   expect(await network.until(replace, ({ reason }) => reason === 'keyTaken', 20)).toBeDefined();
+  // One that has started late skips two views, for which it needs a quorum of the others.
+  for (const node of [first, robbed, third, restored]) await network.untilStanding(node, 'voting');
   const backup = join(temporaryFolder(), 'backup');
   expect((await command(['backup', folder, '--node', restored, '--out', backup])).exitCode).toBe(0);
 
