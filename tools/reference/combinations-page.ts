@@ -85,7 +85,8 @@ Rounds, FedBuff, the swarm and gossip averaging take [\`dataset: sites\`](../lea
 ${table(['feature', 'values'], featureRows)}
 
 Without faults, any two of these give the result of the plain run, unless the next table has the pair.
-\`npm test -- --all test/scenario/pairs\` tries them all. The result of a training is its model, bit for bit. Where the model depends on
+\`npm test -- --all test/scenario/pairs\` tries them all, except that a system that can be deployed runs in only one of
+\`memory\` and \`tcp\`, which the seed chooses. The result of a training is its model, bit for bit. Where the model depends on
 timing or on secret draws (asynchronous, gossip averaging, data leases), it is that all rounds end in time.
 
 ${table(['feature', 'with', 'the message says', 'instead', '`run`', '`deploy`'], pairRefusalRows)}

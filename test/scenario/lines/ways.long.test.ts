@@ -1,17 +1,23 @@
 /** With default time-outs, every site counts at 100 kbit/s and at 600 ms, and a dead one is still noticed. */
 import { expect, test } from 'vitest';
 import { sampled } from '../../support/sampled.ts';
+import { testSeed } from '../../support/seed.ts';
 import { dataOf, lines, runWay, ways } from './ways.ts';
 
 const keysOf = <Table extends object>(table: Table) => Object.keys(table) as (keyof Table)[];
 
-const casesOver = (carrier: 'none' | 'tunnels') =>
-  keysOf(ways).flatMap((way) => keysOf(lines).map((line) => [way, line, carrier] as const));
+const lineNames = keysOf(lines);
+const withoutCarrier = keysOf(ways).flatMap((way) => lineNames.map((line) => [way, line, 'none'] as const));
+
+/** Every way has met every line above, so here the ways take the lines in turn. The seed says which comes first. */
+const overTunnels = keysOf(ways).map(
+  (way, index) => [way, lineNames[(index + testSeed) % lineNames.length]!, 'tunnels'] as const,
+);
 
 /** The aggregators share one line here, so its time-outs must allow for the workers of all. */
 const onOneLine = ['rounds with a committee', 'an unknown slow line', 'tunnels'] as const;
 
-test.for([...casesOver('none'), onOneLine, ...sampled(casesOver('tunnels'), 4)])(
+test.for([...withoutCarrier, onOneLine, ...sampled(overTunnels, 4)])(
   'every site counts: %s, on %s, carrier %s',
   async ([way, line, carrier]) => {
     const { count, whole } = ways[way];

@@ -13,6 +13,17 @@ function pairsIn(combination: Combination): string[] {
   return values.flatMap((one, index) => values.slice(index + 1).map((other) => `${one} with ${other}`));
 }
 
+/**
+ * The worlds `memory` and `tcp` run a system alike but for the sockets, which its deployment has too. So a system that
+ * runs in all three needs only one of those two, and the seed says which.
+ */
+function listSparedPairs(pairs: ReadonlySet<string>, seed: number): string[] {
+  return features.system.flatMap((system, index) => {
+    const own = ['memory', 'tcp', 'deployed'].map((world) => `system ${system} with world ${world}`);
+    return own.every((pair) => pairs.has(pair)) ? [own[(index + seed) % 2]!] : [];
+  });
+}
+
 /** The simulator tries all pairs of the other features, so that live worlds need to try only their own pairs. */
 export function coveringOf(worlds: 'simulated' | 'live', seed: number): Combination[] {
   const isLive = worlds === 'live';
@@ -20,6 +31,7 @@ export function coveringOf(worlds: 'simulated' | 'live', seed: number): Combinat
   const shuffled = Array.from(permutation(allowed.length, streamOf(seedKey(seed, 0))), (index) => allowed[index]!);
   const pairs = shuffled.map(pairsIn);
   const uncovered = new Set(pairs.flat().filter((pair) => !isLive || pair.includes('with world')));
+  for (const pair of listSparedPairs(uncovered, seed)) uncovered.delete(pair);
 
   const chosen: Combination[] = [];
   while (uncovered.size > 0) {

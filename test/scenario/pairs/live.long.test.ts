@@ -1,4 +1,4 @@
-/** Every feature gives the result of the plain run in each live world, and deployed. */
+/** Every feature gives the result of the plain run in live worlds, and deployed. */
 import { test } from 'vitest';
 import { sampled } from '../../support/sampled.ts';
 import { testSeed } from '../../support/seed.ts';

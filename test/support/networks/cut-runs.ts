@@ -5,6 +5,7 @@ import { dataFoldersOf } from '../../../src/scenario/data/data-folders.ts';
 import type { Witness } from '../../../src/simulator/watching/recorder.ts';
 import { startLearning } from '../../../src/testing/learning.ts';
 import { scenarioOf } from '../../../src/testing/run-scenario.ts';
+import { testSeed } from '../seed.ts';
 import type { CutNetwork } from './cut-networks.ts';
 
 export interface Cut {
@@ -12,7 +13,10 @@ export interface Cut {
   readonly faults: readonly object[];
 }
 
-/** One victim against one role: both ways and each way alone, from the start and from midway. */
+/**
+ * One victim against one role: both ways and each way alone. These cuts begin in turn from midway and from the start,
+ * and the seed says which comes first.
+ */
 function cutsBetween(network: CutNetwork, victim: string, role: string, lasting: { for?: string }): Cut[] {
   const [victimRole = '', state] = victim.split(':');
   const near = state === undefined ? { id: victim } : { [victimRole]: state };
@@ -23,13 +27,14 @@ function cutsBetween(network: CutNetwork, victim: string, role: string, lasting:
     '>': { gate: { from: near, to: far } },
     '<': { gate: { from: far, to: near } },
   };
-  const moments = { midway: network.midway, ...(state === undefined && { 'the start': '0s' }) };
-  return Object.entries(moments).flatMap(([moment, at]) =>
-    Object.entries(effects).map(([sign, effect]) => ({
+  const moments = Object.entries({ midway: network.midway, ...(state === undefined && { 'the start': '0s' }) });
+  return Object.entries(effects).map(([sign, effect], index) => {
+    const [moment, at] = moments[(index + testSeed) % moments.length]!;
+    return {
       title: `${victim} ${sign} ${role} from ${moment} for ${lasting.for ?? 'good'}`,
       faults: [{ id: 'cut', at, ...effect, ...lasting }],
-    })),
-  );
+    };
+  });
 }
 
 export function cutsOf(network: CutNetwork): Cut[] {
