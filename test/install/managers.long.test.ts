@@ -1,6 +1,6 @@
 /**
  * The tarball needs no install script, is light, and trains on a user's table.
- * getting-started.long.test.ts installs it with npm 12.
+ * getting-started.long.test.ts installs it with npm 10 and 12.
  */
 import { expect, test } from 'vitest';
 import { version } from '../../src/platform/version.ts';
@@ -11,7 +11,6 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { expectLightInstallation, launcher, managers, nodes, seedTestsOf, shellIn } from './machines.ts';
 
 const machines = [
-  { node: nodes.current, manager: managers.npm10 },
   { node: nodes.current, manager: managers.npm11 },
   { node: nodes.current, manager: managers.pnpm },
 ];

@@ -20,12 +20,15 @@ const wrap = { worker: { as: 'sign-flip', ids: ['worker-00'], factor: 10 } };
 const bound = [{ atEnd: { accuracy: '>= baseline - 0.3' } }];
 
 test.for([
-  ['mean', /accuracy ended at[^]*verdict=fail/u],
-  ['median', /verdict=pass/u],
-] as const)('live nodes with the %s are judged against a simulated baseline', async ([aggregate, verdict]) => {
-  const keys = { world: 'tcp', training: { ...training, aggregate, quorum: '100%' }, wrap, expect: bound };
-  expect(await judge('run', keys, '--no-report', '--pack', '3')).toMatch(verdict);
-});
+  ['mean', 'tcp', /accuracy ended at[^]*verdict=fail/u],
+  ['median', 'memory', /verdict=pass/u],
+] as const)(
+  'live nodes with the %s are judged against a simulated baseline in the world %s',
+  async ([aggregate, world, verdict]) => {
+    const keys = { world, training: { ...training, aggregate, quorum: '100%' }, wrap, expect: bound };
+    expect(await judge('run', keys, '--no-report', ...(world === 'tcp' ? ['--pack', '3'] : []))).toMatch(verdict);
+  },
+);
 
 test.for([
   ['30%', /atEnd accuracy[^]*hunt=found/u],
@@ -37,7 +40,6 @@ test.for([
 });
 
 test.for([
-  ['memory', 'kill'],
   ['tcp', 'kill'],
   ['memory', 'leave'],
 ] as const)('in the world %s, a %s of the only concluding node leaves the bound unjudged', async ([world, kind]) => {

@@ -1,5 +1,5 @@
 /**
- * Liars against models that really learn: the shipped scenario under the three worst attacks, and every
+ * Liars against models that really learn: the shipped scenario under two further attacks, and every
  * adversary of the house against a rule that holds and one that does not.
  */
 import { describe, expect, test } from 'vitest';
@@ -8,14 +8,12 @@ import { sweep } from '../support/sampled.ts';
 import { breakingScenarioFiles, seedsFrom, verdictOf } from '../support/simulations/shipped-scenarios.ts';
 
 const gradients = 'scenarios/byzantine-gradients.yaml';
-const control = 'scenarios/byzantine-gradients-mean.yaml';
 
 describe('ten of forty workers', () => {
-  // trained.long.test.ts runs both scenarios with all their rounds.
+  // trained.long.test.ts runs the scenario with its own attack, ipm, and its control with the mean.
   const rounds = 6;
 
   test.each([
-    ['ipm', 'factor=100'],
     ['sign-flip', 'factor=1'],
     ['gaussian', 'deviation=1'],
   ])('that do %s with %s are left out by Multi-Krum, and the model learns', async (as, option) => {
@@ -23,12 +21,6 @@ describe('ten of forty workers', () => {
     const verdict = await verdictOf(gradients, 1, 'trained', { set });
     expect(verdict).toMatchObject({ findings: [], verdict: 'pass', rounds });
     expect(verdict.accuracy).toBeGreaterThanOrEqual(0.85);
-  });
-
-  test('that know the honest ruin the mean', async () => {
-    const verdict = await verdictOf(control, 1, 'trained', { set: [`training.rounds=${rounds}`] });
-    expect(verdict).toMatchObject({ findings: [], verdict: 'pass', rounds });
-    expect(verdict.accuracy).toBeLessThanOrEqual(0.3);
   });
 });
 

@@ -19,11 +19,10 @@ function starterWith(starter: Starter, files: Files): string {
 const printedByNode = (cwd: string, ...words: string[]): string[] =>
   execFileSync(process.execPath, words, { cwd, env: {}, encoding: 'utf8' }).trimEnd().split('\n');
 
+// test/programs/services/guide.long.test.ts starts and calls the starters `fastify` and `nest`.
 test.each([
-  ['fastify', '/example', 'this is an example'],
   ['fastify-esm', '/example', 'this is an example'],
   ['fastify-ts', '/example', 'this is an example'],
-  ['nest', '/', 'Hello World!'],
   ['nest-11', '/', 'Hello World!'],
 ] as const)('the starter %s answers', async (starter, path, answer) => {
   const scenario = `name: s

@@ -34,14 +34,16 @@ async function run(name: string, scenario: object, ...flags: string[]) {
   return numbersIn(read(name, 'model.safetensors'));
 }
 
-test.for(['scaffold', 'ditto', 'ifca'])('%s has the same models in all worlds, and in two parts', async (name) => {
+test.for(['scaffold', 'ditto', 'ifca'])('%s has the same models in other worlds, and in two parts', async (name) => {
   const keys = { strategy: `./${name}.ts`, clientTest: '20%', quorum: '100%' };
   const scenario = scenarioWith(keys, { nodes: { worker: 3, aggregator: 3 } });
   const simulated = await run(name, scenario);
   await run(`${name}-half`, scenarioWith({ ...keys, rounds: 3 }, { nodes: scenario.nodes }));
+  // IFCA has single replies and personal models. Sums and workers' states cross sockets in journeys/consortium.
+  const isOverTcp = name === 'ifca';
   const others = {
     direct: ['--world', 'direct'],
-    tcp: ['--world', 'tcp', '--pack', '3'],
+    ...(isOverTcp && { tcp: ['--world', 'tcp', '--pack', '3'] }),
     resumed: ['--resume', join(folder, `${name}-half`)],
   };
   for (const [way, flags] of Object.entries(others)) {
@@ -50,7 +52,7 @@ test.for(['scaffold', 'ditto', 'ifca'])('%s has the same models in all worlds, a
     const readPersonal = (out) => numbersIn(read(out, 'trained-models/worker-01.safetensors'));
     expect(readPersonal(`${name}-${way}`), way).toEqual(readPersonal(name));
   }
-  for (const way of ['direct', 'tcp']) {
+  for (const way of isOverTcp ? ['direct', 'tcp'] : ['direct']) {
     expect(read(`${name}-${way}`, 'attendance.csv')).toEqual(read(name, 'attendance.csv'));
   }
 });
