@@ -11,6 +11,9 @@ test.each([
   'Log in with password: «hunter22» first.',
   'Uses «hf_abcdefghijklmnopqrstuvwxyzABCDEFGH» for the download.',
   'The token: circulates, and one pass: three rounds.',
+  'Written to reproduce a violation of "secret": the intruder knows "message 1", which peer-00 meant for peer-01.',
+  'Written to reproduce a violation of "logs in": the server refused the password: «hunter22» twice.',
+  'Sends "secret": «hunter22 and more»',
 ])('%s', (marked) => {
   const shown = maskProse(marked.replaceAll(/[«»]/gu, ''));
   expect(shown).toBe(marked.replace(/(?:shop:)?«.*»/u, '***'));

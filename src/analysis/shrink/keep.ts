@@ -94,6 +94,8 @@ async function refuseAnother(
   // A trainer process may answer differently each time, so then only the failure has to recur.
   const isSame =
     [...run.files.keys()].some(isProgramFile) || execution.traceWithoutHeader === shrunk.execution.traceWithoutHeader;
-  if (isSame && shape !== null && failsTheSameWay(shape, shrunk.shape)) return;
+  // The file's `about` quotes the failure, so loading it may have masked more. Both shapes must be masked alike.
+  const { shape: wanted } = trialEnd(shrunk.execution);
+  if (isSame && shape !== null && wanted !== null && failsTheSameWay(shape, wanted)) return;
   throw new FolderRefused(`the file of the shrunk scenario, ${file}, does not reproduce the shrunk run`, file);
 }

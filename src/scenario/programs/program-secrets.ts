@@ -42,11 +42,14 @@ function listSecretsIn(text: string): string[] {
   });
 }
 
+/** In the `about` that `shrink` writes, the quoted name before the colon is that of a property, and not of a field. */
+const shrunkPreface = /^(Written to reproduce [\w -]+ of ".*?"):/u;
+
 /** In a sentence such as "the token: never lost", an ordinary word is no credential, unless it is part of a URL. */
 function listSecretsInProse(text: string): string[] {
   const isOrdinaryWord = (found: string): boolean =>
     /^[\p{L}-]+\p{P}?$/u.test(found) && !looksLikeToken(found.replace(/\p{P}$/u, ''));
-  return listSecretsIn(text).filter(
+  return listSecretsIn(text.replace(shrunkPreface, '$1.')).filter(
     (found) => text.includes(`${found}@`) || (isDistinct(found) && !isOrdinaryWord(found)),
   );
 }
