@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { readCases } from '../docs/pages.ts';
 import { findSection } from '../docs/sections.ts';
 import { orrery } from '../end-to-end/orrery-process.ts';
@@ -141,6 +141,9 @@ roles: { die: { program: ./app/dice.js, files: [eyes], properties: ./checks.mts 
 nodes: { die: 2 }
 expect: [{ sometimes: thrown }]`,
   });
+  // A user's commands share one cache, which lists that user's own runs. The other process has this one.
+  vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'));
+  onTestFinished(() => void vi.unstubAllEnvs());
   const run = (line: string): ReturnType<Orrery> => orreryHereIn(folder)(line.split(' '));
   const hunt = (): ReturnType<Orrery> => run('hunt dice.yaml --seeds 1..2 --first');
   expect(await hunt()).toContain('fail: a die has six sides');

@@ -25,18 +25,22 @@ function project(): string {
 }
 
 /** Runs a command in the process of this file. No report is looked at, and one worker process is enough. */
-async function said(command: string, folder: string): Promise<string> {
+async function said(command: string, folder: string, environment = environmentOf({ folder })): Promise<string> {
   const words = command.split(' ');
   if (words[0] === 'run') words.push('--no-report');
   if (['hunt', 'study', 'why'].includes(words[0]!)) words.push('--jobs', '1');
-  const { stdout, stderr } = await warm.run({ words, folder, environment: environmentOf({ folder }) });
+  const { stdout, stderr } = await warm.run({ words, folder, environment });
   return stdout + stderr;
 }
 
 /** Runs a command in a new process, which has loaded no role file yet. */
 function saidAnew(command: string, cwd: string, script = 'bin/orrery.mjs'): string {
   const words = [join(repositoryRoot, script), ...command.split(' ')];
-  const { stdout, stderr } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8' });
+  const { stdout, stderr } = spawnSync(process.execPath, words, {
+    cwd,
+    env: environmentOf({ folder: cwd }),
+    encoding: 'utf8',
+  });
   return stdout + stderr;
 }
 
@@ -55,7 +59,8 @@ test('the examples have the right types, and the commands say what the guide say
 test('a version is part of the identity of a run, which replays without the project', async () => {
   const [folder, elsewhere] = [project(), temporaryFolder()];
   const identityIn = (printed: string) => /verdict=pass .*(trace=\w+) (id=\w+)/u.exec(printed)!;
-  const [, trace, id] = identityIn(await said('run upgrade.yaml --pure', folder));
+  // The user's cache lists that user's own runs. It outlives the project, and the replay has the same one.
+  const [, trace, id] = identityIn(await said('run upgrade.yaml --pure', folder, environmentOf({ folder: elsewhere })));
   renameSync(join(folder, 'runs/upgrade/1'), join(elsewhere, 'moved'));
   writeFileSync(join(folder, 'keeper-v2.ts'), '// Changed.\n', { flag: 'a' });
   expect(identityIn(saidAnew('run upgrade.yaml --pure --no-report', folder))[2]).not.toBe(id);
