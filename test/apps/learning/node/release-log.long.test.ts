@@ -38,10 +38,11 @@ test.for([
     const flags = { site: project.path('site'), control: 'off' };
     const prepared = await prepareNode({ config, flags, environment: {}, write: () => {} });
     if (prepared.kind === 'refused') throw new Error(JSON.stringify(prepared.problems));
-    // The check at the start has passed.
-    if (id === ids[0]) mkdirSync(project.path(`net/127.0.0.1/${id}/data/releases.jsonl`));
     const wrote = (entry: { readonly entry: string }): void => {
-      if (id === ids[0] && entry.entry === 'sent') sent.push(JSON.stringify(entry));
+      if (id !== ids[0]) return;
+      // A site reads its log as it starts, so the log breaks only once the role runs.
+      mkdirSync(project.path(`net/127.0.0.1/${id}/data/releases.jsonl`), { recursive: true });
+      if (entry.entry === 'sent') sent.push(JSON.stringify(entry));
     };
     return superviseMachine({ ...prepared.node, watcher: { wrote, settled: () => {} } }, stopping.signal);
   });
