@@ -11,6 +11,8 @@ const stepGasOfCnn = 10_430_000;
 async function measurePostToModelUs(providers: number): Promise<number> {
   const set = {
     'nodes.provider': providers,
+    // The manual's figures are those of this tuning. The default has twice the rounds, and each takes several blocks.
+    'requesters.tuning': 'scaled',
     'requesters.tables.mnist': { dataset: 'csv:data/fruit.csv', label: 'kind' },
     'operate.0.input.layers': [],
     'operate.0.input.batch': 2,
