@@ -256,9 +256,9 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
         (proxy === undefined && isOnionAddress(address.toString())) || gater.denyDialMultiaddr(address),
     },
     peerRouters: [() => routing],
-    // libp2p hides an address an hour after it first stored it, however often it is stored again, and a peer could then
-    // not be dialed. The store holds only admitted peers and relays, each with at most 100 addresses, and a dial
-    // replaces those of its peer.
+    // By default, libp2p hides an address after an hour, until it is stored again, and a peer cannot be dialed
+    // meanwhile. Nothing needs to expire: the store holds only admitted peers and relays, each with at most 100
+    // addresses, and a dial replaces those of its peer.
     peerStore: { maxAddressAge: Infinity, maxPeerAge: Infinity },
     // Links check by themselves whether a peer is alive (pulse), because they must report why they end.
     connectionMonitor: { enabled: false },

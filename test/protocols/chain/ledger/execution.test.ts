@@ -182,7 +182,7 @@ test('any action that passes its schema is executed or refused in one word', asy
 /** Only the size that the tree reports matters here, and hashing megabytes would be slow. */
 function fill(chain: TestChain, bytes: number): void {
   const state = withChanges(chain.ledger.state, []);
-  chain.ledger = { ...chain.ledger, state: [{ ...state[0], bytes }, ...state.slice(1)] as unknown as typeof state };
+  chain.ledger = { ...chain.ledger, state: [{ ...state[0], bytes }, ...state.slice(1)] };
   expect(bytesOf(chain.ledger.state)).toBe(bytes);
 }
 

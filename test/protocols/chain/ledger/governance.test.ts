@@ -3,13 +3,10 @@ import { describe, expect, test } from 'vitest';
 import type { Unsigned } from '../../../../src/kernel/numbers/integers.ts';
 import { parametersKey, proposalKey, stakeKey, supplyKey } from '../../../../src/protocols/chain/ledger/entries.ts';
 import { councilPlaces, openProposalsMax } from '../../../../src/protocols/chain/ledger/governance.ts';
-import {
-  transactionId,
-  type Action,
-  type Choice,
-  type CouncilOrder,
-} from '../../../../src/protocols/chain/ledger/transactions.ts';
+import { transactionId, type Action, type CouncilOrder } from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { digest, stake, TestChain, transfer, unstake, v0, v1, v2, v3 } from './test-chain.ts';
+
+type Choice = Extract<Action, { type: 'vote' }>['choice'];
 
 /** The four validators stake 10,000 each, so the quorum is 16,000. */
 const quick = {
