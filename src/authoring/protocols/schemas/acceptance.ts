@@ -230,6 +230,10 @@ function objectsAcceptance(
     named(value) && others.every((accepts) => Object.values(value as object).every((part) => accepts(part)));
 }
 
+/** Every object inherits names such as `toString`, so effect takes them for fields only if they are the object's own. */
+const isInheritedBuiltIn = (map: object, name: PropertyKey): boolean =>
+  name in Object.prototype && !Object.hasOwn(map, name);
+
 /** Maps with the fields of a struct; others are refused or ignored. */
 function fieldsAcceptance(
   signatures: readonly SchemaAST.PropertySignature[],
@@ -243,14 +247,14 @@ function fieldsAcceptance(
   ): boolean => {
     // Enumerable fields are already validated. Checking them again would double the work at each level of nesting.
     if (typeof name === 'string' && Object.prototype.propertyIsEnumerable.call(map, name)) return true;
-    // Every object inherits names such as `toString`, which are then no fields of it.
-    const isThere = name in Object.prototype ? Object.hasOwn(map, name) : name in map;
+    const isThere = name in map && !isInheritedBuiltIn(map, name);
     return isThere ? fields.get(name)!(map[name]) : SchemaAST.isOptional(type);
   };
   // The field order of the previous value, which the next value usually shares.
   const names = [...fields.keys()];
   const parts = [...fields.values()];
   const { size } = fields;
+  const hasBuiltInName = names.some((name) => name in Object.prototype);
   return (value) => {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
     // Effect would take these for records without fields.
@@ -259,6 +263,7 @@ function fieldsAcceptance(
     let right = 0;
     // One pass over the value's fields takes 0.7 of the time of a pass over its keys plus a pass over the schema.
     for (const name in map) {
+      if (hasBuiltInName && isInheritedBuiltIn(map, name)) continue;
       const isAsBefore = right < size && names[right] === name;
       const accepts = isAsBefore ? parts[right] : fields.get(name);
       if (!isAsBefore && accepts !== undefined) {

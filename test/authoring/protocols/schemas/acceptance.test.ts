@@ -164,6 +164,19 @@ describe('what arrives is accepted as effect accepts it', () => {
     expect(values.map(meantBy(schema))).toEqual([true, true, false]);
   });
 
+  it.each(Object.getOwnPropertyNames(Object.prototype))('where a field named %s is inherited', (name) => {
+    const values = [{}, { [name]: 1 }, { [name]: '1' }].map((parent) => Object.create(parent) as unknown);
+    const messages = [{}, ...values].map((part) => ({ kind: 'Any', part }));
+    for (const field of [Schema.Int, Schema.Unknown, Schema.optionalKey(Schema.Int)]) {
+      const schema = messageWith(Schema.Struct({ [name]: field }));
+      const accepts = makeValidator(schema);
+      const meant = messages.map(meantBy(schema));
+      expect(messages.map(accepts)).toEqual(meant);
+      for (let use = 0; use < usesBeforeGeneration; use += 1) accepts(null);
+      expect(messages.map(accepts)).toEqual(meant);
+    }
+  });
+
   it('and a check of its own is only asked about what effect would ask it', () => {
     const json = Schema.String.check(Schema.makeFilter((text) => JSON.parse(text) !== null));
     const forms = [
