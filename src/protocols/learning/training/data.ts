@@ -4,7 +4,6 @@ import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { hashOfText } from '../../../kernel/hashing/short-hash.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { parseJson } from '../../../kernel/values/plain-values.ts';
@@ -35,7 +34,7 @@ import {
 import type { SiteOptions, WithWay } from './site-options.ts';
 import { hasSites } from './site-shape.ts';
 import { dealSites, fittedShape, markSiteSplits, notesOnSites, makeSiteSettings } from './sites.ts';
-import { mayHaveLearnedHeldOut } from './start-split.ts';
+import { markSplit, mayHaveLearnedHeldOut } from './start-split.ts';
 import { loadTrainerData } from './trainer-data.ts';
 
 type RawDataOptions = WrittenData & RawStartOptions & { readonly seed: number; readonly model: unknown };
@@ -76,7 +75,7 @@ export function prepareData(
   refuseDividedPersons(raw, train, workers);
   const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
   const unit = chooseSamplesUnit(train.labels.length, workers, input);
-  const splitMark = fitted.isSplitDrawn === true ? hashOfText(parts.train.blob + parts.test.blob) : undefined;
+  const splitMark = fitted.isSplitDrawn === true ? markSplit(parts.train, parts.test) : undefined;
   return { options: { partition, ...parts, ...unit, ...provenanceOf({ ...fitted, splitMark }, raw, input) }, train };
 }
 

@@ -8,11 +8,12 @@ import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { omitKey } from '../../../kernel/collections/maps.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
-import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused, decodeDataset, encodeDataset } from '../../../ml/data/dataset.ts';
 import { fitTo, isSame, parseEncoding, whyUnmatched } from '../../../ml/data/encoding.ts';
 import { recoded } from '../../../ml/data/recoding.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
+import type { Metadata } from '../../../ml/models/safetensors.ts';
 import { personalRowsKey, readRowEncodings } from '../../personal-data/store.ts';
 import { guardsRows } from '../learner/site.ts';
 import { noiseDifference, trainingTermsOf, type TrainingTerms } from '../private-training/terms.ts';
@@ -23,6 +24,7 @@ import { TrainingProvenance } from './node-provenance.ts';
 import type { TrainingConfig } from './options.ts';
 import { buildMetadata, provenanceMetadataKeys, asTrainedSection } from './provenance.ts';
 import { isTrainingRole, type SiteOptions } from './site-options.ts';
+import { markSplit } from './start-split.ts';
 import {
   areEqual,
   distinct,
@@ -128,8 +130,15 @@ function recodeSection(
         : [];
     }),
   );
-  const adaptedProvenance = { ...modelProvenance, encoding: JSON.stringify(encoding) };
-  return { ...section, ...Object.fromEntries(parts), modelProvenance: adaptedProvenance };
+  const adapted: ValueMap = { ...section, ...Object.fromEntries(parts) };
+  const { train = null, test = null } = adapted;
+  const isMarked = modelProvenance?.splitMark !== undefined && isBlobRef(train) && isBlobRef(test);
+  const adaptedProvenance = {
+    ...modelProvenance,
+    encoding: JSON.stringify(encoding),
+    ...(isMarked && { splitMark: markSplit(train, test) }),
+  };
+  return { ...adapted, modelProvenance: adaptedProvenance };
 }
 
 function continuedSection(
@@ -219,6 +228,16 @@ function whyOtherTerms(
   return `its training began with ${difference}, and an artifact could not account for both`;
 }
 
+/**
+ * The metadata of a model that continues from stored weights. It names a split only if all earlier starts had that split
+ * too, because the weights may otherwise have learned the rows that are held out now.
+ */
+function continueMarks(marks: Metadata, earlierMarks: Metadata = {}): Metadata {
+  const { personal, split } = provenanceMetadataKeys;
+  const kept = marks[split] === earlierMarks[split] ? marks : omitKey(marks, split);
+  return { ...kept, ...(personal in earlierMarks && { [personal]: 'true' }) };
+}
+
 function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenance> {
   const { role, stored } = node;
   if (stored !== undefined && !Schema.is(StoredProvenance)(stored)) {
@@ -241,8 +260,8 @@ function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<Ope
   if (otherTerms !== undefined) return refusal(node, otherTerms);
 
   const trained = asTrainedSection(section);
-  const wasPersonal = earlierProvenance !== undefined && provenanceMetadataKeys.personal in earlierProvenance.marks;
-  const marks = { ...buildMetadata(trained), ...(wasPersonal && { [provenanceMetadataKeys.personal]: 'true' }) };
+  const scenarioMarks = buildMetadata(trained);
+  const marks = progress.hasState ? continueMarks(scenarioMarks, earlierProvenance?.marks) : scenarioMarks;
   // A worker's dealt rows come encoded from its aggregator.
   const usesOwnData = !isFederated || role === 'aggregator' || 'sites' in section;
   return new TrainingProvenance({

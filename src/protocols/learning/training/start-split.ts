@@ -4,6 +4,8 @@
  * hashes of single rows could tell, which a shared model file must not have.
  */
 import type { PrepareInput } from '../../../authoring/protocols/define.ts';
+import { hashOfText } from '../../../kernel/hashing/short-hash.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { isHeldByTrainer } from '../../../ml/data/trainer-dataset.ts';
 import type { Metadata } from '../../../ml/models/safetensors.ts';
 import {
@@ -13,6 +15,9 @@ import {
   readStartMetadata,
   type RawStartOptions,
 } from './provenance.ts';
+
+/** Names a split by its two parts, which must be in the model's encoding, so that the order of columns does not count. */
+export const markSplit = (train: BlobRef, test: BlobRef): number => hashOfText(train.blob + test.blob);
 
 /** A built-in data set has one split. Of a file that Orrery has not trained, nothing is known. */
 function hasLearnedOwnData(metadata: Metadata): boolean {
