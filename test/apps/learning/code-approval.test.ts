@@ -106,7 +106,9 @@ test('with the files of deploy, the server loads without a policy, and a site ne
     export const [server, hospital] = ['server', 'hospital'].map((name) => role(name, { protocol: silent }));`;
   const project = makeProject(ownRoles('hospital'), code);
   await project.deploy('systemd');
-  expect(project.read('net/README.txt')).toMatch(/approval.*privacy review.*policy\.yaml.*`site`.*own-sites\.md/su);
+  expect(project.read('net/README.txt')).toMatch(
+    /approval.*privacy review.*policy\.yaml.*`site`.*docs\/learning\/sites\.md/su,
+  );
   expect(await project.load('server-00')).toMatchObject({ self: { id: 'server-00' } });
 
   const refusal = 'hospital-00 loads no code of this scenario, because it names no site or policy';

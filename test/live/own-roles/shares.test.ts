@@ -1,7 +1,7 @@
 /** `orrery deploy` gives each node of a user's own learning roles only its own rows. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { cpSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
@@ -225,8 +225,25 @@ test('deploy refuses where the table is not, and writes nothing', async () => {
 test('a node that moves to another host leaves no share behind', async () => {
   const project = makeProject();
   await project.deploy('systemd', hosts[0]);
-  expect(await project.deploy('systemd', hosts.join(' '))).toMatch(/Removed \S+ and 2 other files of earlier shares/u);
-  expect(findOwners(await dealRows(project), pathsUnder(project.path('net/a.example')))).toHaveLength(1);
+  // The user moves the folder of one node, and of the others only the settings, so that their shares stay behind.
+  const moves = [
+    ['device-01', 'b', ''],
+    ['device-02', 'c', 'node.yaml'],
+    ['server-00', 'd', 'node.yaml'],
+  ];
+  for (const [node, host, file] of moves) {
+    const [from, to] = ['a', host].map((name) => project.path(join('net', `${name}.example`, node, file)));
+    mkdirSync(dirname(to), { recursive: true });
+    renameSync(from, to);
+  }
+  expect(await project.deploy('systemd', hosts.join(' '))).toMatch(/Removed \S+ and 1 other file of earlier shares/u);
+  const machines = ['a', 'b', 'c', 'd'].map((name) => [name, pathsUnder(project.path(`net/${name}.example`))]);
+  expect(findOwnersOfEach(await dealRows(project), machines)).toEqual({
+    a: ['device-00'],
+    b: ['device-01'],
+    c: ['device-02'],
+    d: ['test'],
+  });
 });
 
 test('the share of an invited site is on no machine of the deployment', async () => {
