@@ -19,6 +19,7 @@ import { readMetadata } from './provenance.ts';
 import { isTrainingRole } from './site-options.ts';
 import {
   areEqual,
+  LearnedSplit,
   TermsPeriod,
   periodsMax,
   storedModelFile,
@@ -36,6 +37,7 @@ const Statement = Schema.Struct({
   data: DataDigests,
   /** Nodes of 0.5.0 and earlier do not state it. */
   compression: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(100))),
+  split: Schema.optionalKey(LearnedSplit),
 });
 type Statement = typeof Statement.Type;
 
@@ -105,7 +107,14 @@ export class TrainingProvenance implements NodeProvenance {
   }
 
   statement(): Statement {
-    return { terms: this.#parts.terms, periods: [...this.#periods], data: this.#data, compression: this.#compression };
+    const { split } = this.#parts.stored;
+    return {
+      terms: this.#parts.terms,
+      periods: [...this.#periods],
+      data: this.#data,
+      compression: this.#compression,
+      ...(split !== undefined && { split }),
+    };
   }
 
   advance(round: number, model: string): void {
@@ -152,9 +161,14 @@ export class TrainingProvenance implements NodeProvenance {
   }
 
   /** Both nodes come to the same answer, so a worker spends no budget on an aggregator that ignores it. */
-  #whyRefused(peer: NodeId, { terms, data, compression }: Statement): string | undefined {
+  #whyRefused(peer: NodeId, { terms, data, compression, split }: Statement): string | undefined {
     const dataDifference = data !== null && this.#data !== null ? describeOtherData(data, this.#data) : undefined;
     if (dataDifference !== undefined) return `${dataDifference}: ${this.#dataRemedy}`;
+    // A node without records takes its model from its peers, so they must not train on the rows that it holds out.
+    const ownSplit = this.#parts.stored.split;
+    if (split !== undefined && ownSplit !== undefined && split !== ownSplit) {
+      return 'it has other rows than this node, or another split of them: give all nodes the same data set and scenario';
+    }
     if (compression !== undefined && compression !== this.#compression) {
       return `it has the compression ${printable(compression)}, and this node ${this.#compression}: give all nodes the same`;
     }

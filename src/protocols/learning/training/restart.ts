@@ -34,6 +34,7 @@ import {
   StoredProvenance,
   termsBehind,
   unrecorded,
+  type LearnedSplit,
   type TermsPeriod,
 } from './stored-provenance.ts';
 
@@ -238,6 +239,20 @@ function continueMarks(marks: Metadata, earlierMarks: Metadata = {}): Metadata {
   return { ...kept, ...(personal in earlierMarks && { [personal]: 'true' }) };
 }
 
+/** Undefined for a built-in data set, which has one split, and for sites and enrolled rows, which are no part of one. */
+function findLearnedSplit(section: ValueMap): LearnedSplit | undefined {
+  const { consent, modelProvenance: { encoding, splitMark } = {} } = asTrainedSection(section);
+  if ('sites' in section || consent?.rows === 'enrolled') return undefined;
+  return splitMark ?? (encoding === undefined ? undefined : null);
+}
+
+/** Actors score every model on the section's test set, so a start on another split is refused. */
+function whyOtherSplit(section: ValueMap, earlierSplit: LearnedSplit | undefined): string | undefined {
+  const { splitMark } = asTrainedSection(section).modelProvenance ?? {};
+  if (splitMark === undefined || earlierSplit === undefined || splitMark === earlierSplit) return undefined;
+  return 'its training began with other rows or another split of them, so its model may have learned rows that are held out now, and would get too high a score';
+}
+
 function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenance> {
   const { role, stored } = node;
   if (stored !== undefined && !Schema.is(StoredProvenance)(stored)) {
@@ -259,11 +274,16 @@ function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<Ope
   const otherTerms = isFederated ? undefined : whyOtherTerms(node, stored, terms);
   if (otherTerms !== undefined) return refusal(node, otherTerms);
 
+  // A worker's dealt rows come encoded from its aggregator.
+  const usesOwnData = !isFederated || role === 'aggregator' || 'sites' in section;
+  const otherSplit = whyOtherSplit(section, earlierProvenance?.split);
+  if (otherSplit !== undefined) return refusal(node, otherSplit);
+  const learnedSplit = usesOwnData ? findLearnedSplit(section) : undefined;
+  const split = learnedSplit === undefined ? earlierProvenance?.split : learnedSplit;
+
   const trained = asTrainedSection(section);
   const scenarioMarks = buildMetadata(trained);
   const marks = progress.hasState ? continueMarks(scenarioMarks, earlierProvenance?.marks) : scenarioMarks;
-  // A worker's dealt rows come encoded from its aggregator.
-  const usesOwnData = !isFederated || role === 'aggregator' || 'sites' in section;
   return new TrainingProvenance({
     role,
     section,
@@ -272,7 +292,7 @@ function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<Ope
     hasState: progress.hasState,
     latest: { round: progress.round, model: periods.at(-1)?.since ?? '' },
     encoding: parseEncoding(enrolledEncoding(node) ?? (usesOwnData ? trained.modelProvenance?.encoding : undefined)),
-    stored: { format: 1, model: trained.model, marks, periods },
+    stored: { format: 1, model: trained.model, marks, periods, ...(split !== undefined && { split }) },
   });
 }
 

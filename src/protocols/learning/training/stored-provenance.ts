@@ -29,15 +29,21 @@ export const TermsPeriod = Schema.Struct({
   since: Schema.String.check(Schema.isMaxLength(64)),
 });
 
+/** The mark (start-split.ts) of the data set that a model learns from. Null if the user gives the test data. */
+export const LearnedSplit = Schema.NullOr(Schema.Int);
+
 export const StoredProvenance = Schema.Struct({
   format: Schema.Literal(1),
   model: Model,
   /** The metadata of its model files, without the terms. */
   marks: Schema.Record(Schema.String, Schema.String),
   periods: Schema.Array(TermsPeriod),
+  /** Absent if the model learns no rows of a user's data set, and in the records of 0.5.0 and earlier. */
+  split: Schema.optionalKey(LearnedSplit),
 });
 
 export type TermsPeriod = typeof TermsPeriod.Type;
+export type LearnedSplit = typeof LearnedSplit.Type;
 export type StoredProvenance = typeof StoredProvenance.Type;
 
 export const unrecorded: TermsPeriod = { terms: null, since: '' };

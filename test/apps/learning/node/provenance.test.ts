@@ -8,6 +8,7 @@ import { NodeLog } from '../../../../src/live/service/monitoring/node-log.ts';
 import { superviseMachine } from '../../../../src/live/service/supervisor/machine.ts';
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { version } from '../../../../src/platform/version.ts';
+import { openFederated } from '../../../../src/protocols/learning/training/restart.ts';
 import { withHash } from '../../../../src/protocols/personal-data/documents.ts';
 import { loadNode } from '../../../live/service/start/loading.ts';
 import { clinic, privacy, PrivateProject, publicTable } from '../../../support/learning/private-project.ts';
@@ -27,7 +28,7 @@ class Deployment extends PrivateProject {
   #wake = (): void => {};
   #running: { stop: AbortController; ended: Promise<unknown> }[] = [];
 
-  async start(id: string, training: object, more: object = {}): Promise<{ ended: Promise<unknown> }> {
+  async load(id: string, training: object, more: object = {}) {
     this.write(`${id}.json`, scenario(training));
     const flags = { scenario: this.path(`${id}.json`), ...more };
     const read = await readNodeConfiguration({ file: this.path(`${id}.yaml`), flags, environment: {}, hostname: '' });
@@ -35,6 +36,11 @@ class Deployment extends PrivateProject {
     const { configuration } = read;
     const loaded = await loadNode(configuration, { systems, dataFolders: undefined });
     if (loaded.kind === 'refused') throw new Error(JSON.stringify(loaded.problems));
+    return { configuration, loaded };
+  }
+
+  async start(id: string, training: object, more: object = {}): Promise<{ ended: Promise<unknown> }> {
+    const { configuration, loaded } = await this.load(id, training, more);
     const write = (line: string): void => {
       this.log += `${line}\n`;
       this.#wake();
@@ -201,6 +207,61 @@ test('a restart and a resumed run match a reordered table and keep the best mode
   }
   const unfit = 'run plain.yaml --resume whole --set training.rounds=9 --set training.ignore=[age]';
   expect(await project.refusal(unfit)).toContain('columns "age"');
+});
+
+const dealt = { privacy: undefined, consent: undefined };
+const [header, ...rows] = publicTable.split('\n');
+const otherTables = {
+  edited: publicTable.replace('20,60', '21,60'),
+  shuffled: [header, ...rows.toReversed()].join('\n'),
+  appended: [header, ...rows, '33,70,1.7,west,low'].join('\n'),
+};
+
+test('an aggregator does not continue on other rows or another split, but on reordered columns', async () => {
+  const project = await deployed();
+  await project.train(dealt);
+  const expectRefusal = async (changes: object): Promise<void> => {
+    project.log = '';
+    const { ended } = await project.start('aggregator-00', { ...dealt, rounds: 2, ...changes });
+    await expect(Promise.race([ended, project.logged(/listening on/u)])).rejects.toThrow('held out now');
+  };
+  for (const table of Object.values(otherTables)) {
+    project.write('public.csv', table);
+    await expectRefusal({});
+  }
+  project.write('public.csv', reordered);
+  await expectRefusal({ seed: 2 });
+  await project.train({ ...dealt, rounds: 2 });
+});
+
+test('an aggregator without records and the others ignore each other if its table has other rows', async () => {
+  const project = await deployed();
+  // Raw features have no scaling that would show the difference.
+  const openOn = async (table: string) => {
+    project.write('public.csv', table);
+    const { loaded } = await project.load('aggregator-00', { ...dealt, features: 'raw' });
+    const { sections, shared } = loaded.node.network;
+    const section = sections['training']!;
+    const opened = openFederated({
+      role: 'aggregator',
+      section,
+      shared,
+      blobs: shared,
+      records: {},
+      stored: undefined,
+    });
+    if (typeof opened === 'string') throw new Error(opened);
+    return opened;
+  };
+  const member = await openOn(publicTable);
+  for (const table of [publicTable, ...Object.values(otherTables)]) {
+    const joiner = await openOn(table);
+    const hearings = [
+      member.hear('aggregator-01', joiner.statement()),
+      joiner.hear('aggregator-00', member.statement()),
+    ];
+    expect(hearings).toMatchObject([{ isAccepted: table === publicTable }, { isAccepted: table === publicTable }]);
+  }
 });
 
 test('rows that were enrolled in another order of columns are not trained on until they are converted', async () => {

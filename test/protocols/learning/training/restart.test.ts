@@ -1,4 +1,4 @@
-/** Which split the model files of a deployed node show after it has restarted. */
+/** On which splits a deployed node restarts, and which one its model files then show. */
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
@@ -9,24 +9,38 @@ import type { StoredProvenance } from '../../../../src/protocols/learning/traini
 const model = { name: 'softmax', inputs: 3, classes: 2 };
 const withWeights = { weights: { blob: '0'.repeat(64), bytes: 32 } };
 
+/** A mark of null stands for a table with `testData`. Throws the reason of a refusal. */
 function startNode(splitMark: number | null, records: ValueMap, stored?: StoredProvenance): StoredProvenance {
-  const section = { model, modelProvenance: splitMark === null ? {} : { splitMark } };
+  const section = { model, modelProvenance: { encoding: '{}', ...(splitMark !== null && { splitMark }) } };
   const blobs = new BlobStore(sha256Node);
   const opened = openLearner({ role: 'swarm-peer', section, records, stored, blobs, shared: blobs });
   if (typeof opened === 'string') throw new Error(opened);
   return opened.stored() as StoredProvenance;
 }
 
+const restartWith = (splits: readonly (number | null)[], stored: StoredProvenance): StoredProvenance =>
+  splits.reduce((earlier, split) => startNode(split, withWeights, earlier), stored);
+
 test.each<[string, string | undefined, number | null, (number | null)[]]>([
   ['the same split', '1', 1, [1, 1]],
-  ['another split', undefined, 1, [2]],
-  ['another split, twice', undefined, 1, [2, 2]],
-  ['another split, and then the first one', undefined, 1, [2, 1]],
-  ['a split, where the first start had none', undefined, null, [1]],
-  ['no split, and then the first one', undefined, 1, [null, 1]],
+  ['test data in place of a split', undefined, 1, [null]],
+  ['test data, as before', undefined, null, [null]],
 ])('after restarts with %s, the mark of the split is %s', (_, mark, first, later) => {
-  const stored = later.reduce((earlier, split) => startNode(split, withWeights, earlier), startNode(first, {}));
-  expect(stored.marks['orrery.split']).toBe(mark);
+  expect(restartWith(later, startNode(first, {})).marks['orrery.split']).toBe(mark);
+});
+
+test.each<[string, number | null, (number | null)[]]>([
+  ['another split', 1, [2]],
+  ['a split in place of test data', null, [1]],
+  ['test data, and then the first split', 1, [null, 1]],
+])('a restart with %s is refused', (_, first, later) => {
+  expect(() => restartWith(later, startNode(first, {}))).toThrow(/held out now.*Nothing was changed: restore/u);
+});
+
+test('a training of 0.5.0 goes on, shows no split, and must keep the one that it goes on with', () => {
+  const earlier = { format: 1, model, marks: { 'orrery.encoding': '{}' }, periods: [] } as StoredProvenance;
+  expect(restartWith([1, 1], earlier).marks).not.toHaveProperty(['orrery.split']);
+  expect(() => restartWith([1, 2], earlier)).toThrow('held out now');
 });
 
 test('weights without a recorded provenance show no split', () => {
