@@ -1,6 +1,7 @@
 /** The data sets, kernels, accelerator and live side of the system `learning`, in Node. */
 import { join } from 'node:path';
 import { trainingWork } from '../../actors/learning/training-work.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { LiveServices, NodeFiles } from '../../live/service/live-services.ts';
 import { folderRequestOf } from '../../ml/data/folder-names.ts';
@@ -13,6 +14,9 @@ import { nodeAt } from '../../scenario/text/source.ts';
 import { isPublished, knownDataFiles, type KnownDataFile } from './data/data-catalogue.ts';
 
 const resultNames = [...(trainingWork.results ?? []), ...Object.values(siteFileNames), 'earlier-models'];
+
+const continuesOnDataSet = ({ start, resume, dataset }: ValueMap): boolean =>
+  dataset !== 'sites' && (resume !== undefined || (typeof start === 'string' && start.endsWith('.safetensors')));
 
 const nodeFiles: NodeFiles = {
   ofNetwork: ['held-out.json', 'models', 'trained-models', ...resultNames],
@@ -87,6 +91,10 @@ export const services: LiveServices = {
     return loadParticipant(...request);
   },
   nodeFiles,
+  deployed(request) {
+    if (!Object.values(request.scenario.sections).some(continuesOnDataSet)) return undefined;
+    return import('./node/withheld-score.ts').then(({ checkDeployedScore }) => checkDeployedScore(request));
+  },
   async approveCode(node, root) {
     // Most nodes are no sites and have no role files, and need not load the code that judges them.
     const mayBeSite = (node.site ?? node.policy) !== undefined || isTrainingRole(parseNodeId(node.id)?.role);

@@ -139,8 +139,10 @@ export interface TransportRequest {
   readonly startLibp2p: (options: TransportOptions) => Promise<Transport>;
 }
 
-export interface DeploymentRequest {
+export interface DeploymentRequest extends Pick<LoadedScenario, 'recordDefaults'> {
   readonly scenario: ResolvedScenario;
+  /** Reads the data and prepares the sections, which may take long. Undefined if this machine cannot do that. */
+  readonly prepare: () => Promise<Readonly<Record<string, ValueMap>> | undefined>;
   /** The seed of a node's key; undefined if a site keeps it. */
   readonly secretOf: (node: NodeId) => Uint8Array | undefined;
   /** Reads the current text of one of the system's `files` from the deployment's folder. */

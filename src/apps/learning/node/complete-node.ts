@@ -12,6 +12,7 @@ import { describeExposure } from '../../../scenario/exposure.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { addErasure, hasJobs } from './own-site.ts';
 import { withSite, type Refusal, type SiteSource, type WithSite } from './site.ts';
+import { refuseWithheldScore } from './withheld-score.ts';
 
 const limitsOf = ({ epsilonMax, masks }: NodeConfiguration): NodeSpecification['config'] => ({
   ...(epsilonMax !== undefined && { epsilonMax }),
@@ -43,12 +44,16 @@ export interface SiteNode extends LoadedNode {
   readonly siteReading?: { readonly source: SiteSource; readonly repeat: Rereading } | undefined;
 }
 
-/** Reads the site of a loaded node and applies its owner's settings. Unless it is refused, the node is a `SiteNode`. */
+/**
+ * Reads the site of a loaded node and applies its owner's settings. Unless it is refused, the node is a `SiteNode`.
+ * Throws `SectionRefused`.
+ */
 export async function completeNode(
   node: LoadedNode,
   configuration: NodeConfiguration,
   scenario: LoadedScenario,
 ): Promise<NodeLoaded> {
+  const scoreWarnings = refuseWithheldScore(scenario, node.network.sections);
   const site = await withSite(scenario, configuration, node.network, node.program, listedNumberOf(node));
   if ('message' in site) return { kind: 'refused', problems: [site] };
   let completed: NodeLoaded;
@@ -60,7 +65,7 @@ export async function completeNode(
   }
   if (completed.kind === 'refused') return completed;
   const exposure = describeExposure(scenario, node.network.sections, node.specification.role.name);
-  const withExposure = addOwnerNotes(completed.node, exposure);
+  const withExposure = addOwnerNotes(completed.node, [...exposure, ...scoreWarnings]);
   if (site.source === undefined) return { kind: 'loaded', node: withExposure };
   const repeat: Rereading = (reason) => readSiteAgain(node, configuration, scenario, reason);
   const withReading: SiteNode = { ...withExposure, siteReading: { source: site.source, repeat } };

@@ -7,7 +7,7 @@ import { allNewcomersOf } from '../../../faults/members.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { omitKeys } from '../../../kernel/collections/maps.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { summaryBytes } from '../../../live/service/data/data-summary.ts';
+import { sectionsOfSummary, summaryBytes } from '../../../live/service/data/data-summary.ts';
 import { needsOf, type LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
@@ -17,6 +17,7 @@ import { openScenario } from '../../../scenario/resolve.ts';
 import { warningsOfProgram } from '../../../scenario/subprocesses/programs.ts';
 import { plainValue } from '../../../scenario/text/source.ts';
 import { youngerKey } from '../../../scenario/top-level-keys.ts';
+import { refuseWithheldScore } from '../node/withheld-score.ts';
 
 /** A training cannot be submitted, or a node cannot take part in it. */
 export class TrainingRefused extends Error {
@@ -106,7 +107,9 @@ export async function makeSummary(
   for (const warning of warningsOfProgram(data.files)) warn?.(warning);
 
   try {
-    return summaryBytes(loaded, place([]).at.file, data.files, spared);
+    const summary = summaryBytes(loaded, place([]).at.file, data.files, spared);
+    refuseWithheldScore(loaded, sectionsOfSummary(summary));
+    return summary;
   } catch (error) {
     if (error instanceof SectionRefused) throw new TrainingRefused([{ ...place(error.path), message: error.message }]);
     throw error;

@@ -43,7 +43,7 @@ import type { DeployFlags, Surroundings } from '../../../terminal/surroundings.t
 import { codeOverrides } from './deployed-code.ts';
 import { checkCarriedTimeouts } from './deployed-timeouts.ts';
 import { withVolumes } from './deployed-volumes.ts';
-import { dataWordsOf, describeApproval, findData, listRolesWithoutSite } from './deployment-data.ts';
+import { dataWordsOf, describeApproval, findData, listRolesWithoutSite, prepareIfPossible } from './deployment-data.ts';
 import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
 import { describePolicies, placePolicies, readRehearsedPolicies } from './deployment-policies.ts';
 import { addedBySystems, withAddedFiles } from './deployment-systems.ts';
@@ -113,7 +113,8 @@ export async function deployNetwork(
   const target = networkTarget(plan, flags, { file: file!, loaded, data, paths: [] });
   const record = withVolumes(readRecord(flags.out), { ...plan, shares: target.shares ?? new Map() }, flags);
   const keys: ChosenKeys = chooseKeys(flags.out, record, nodeIdsOf(plan.nodes), target.keyCopies);
-  const systemAdditions = await addedBySystems(loaded, keys, flags.out);
+  const prepare = () => prepareIfPossible(loaded, data, surroundings.terminal);
+  const systemAdditions = await addedBySystems(loaded, keys, flags.out, prepare);
   const route: CarrierRoute | undefined = signed && routeOf(loaded, systemAdditions.files);
   const routeFiles = route === undefined ? [] : [[routeFileOf('roster.json'), routeText(route)] as const];
   const added = { ...systemAdditions, files: new Map([...systemAdditions.files, ...routeFiles]) };

@@ -3,16 +3,21 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { sharesFolder } from '../../../deploy/network-plan.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { summaryBytes } from '../../../live/service/data/data-summary.ts';
 import { needsOf, type LoadedScenario, type SectionNeed } from '../../../live/service/data/node-needs.ts';
 import { cutShares, type CutShares } from '../../../live/service/data/node-shares.ts';
 import { shareFileOf } from '../../../live/service/data/share-files.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
+import { gunzipData } from '../../../platform/gunzip.ts';
+import { sha256Node } from '../../../platform/sha256.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf, lastFoldersOf, splitFolders } from '../../../scenario/data/data-folders.ts';
 import { dataSourceOf, isShipped } from '../../../scenario/data/data-sources.ts';
+import { prepareSections } from '../../../scenario/prepare.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { namedProgram, warningsOfProgram } from '../../../scenario/subprocesses/programs.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
@@ -119,6 +124,25 @@ async function readData(
     return node === undefined ? { files } : { files, summary: summaryBytes(loaded, file, files, spared) };
   } catch (error) {
     if (error instanceof SectionRefused) return { files, whyNoSummary: error.message };
+    throw error;
+  }
+}
+
+/** The prepared sections; undefined if this machine lacks the data, or cannot prepare them. Nothing is downloaded. */
+export async function prepareIfPossible(
+  { scenario, registry, place }: LoadedScenario,
+  { files }: DeploymentData,
+  terminal: Terminal,
+): Promise<Record<string, ValueMap> | undefined> {
+  const options = { isOffline: true, signal: terminal.interrupted };
+  const read = () => readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment), options);
+  const data = files === undefined ? await read().finally(stopIdlePrograms) : { kind: 'read' as const, files };
+  if (terminal.interrupted.aborted) throw new CommandRefused('interrupted, and nothing was written');
+  if (data.kind === 'refused') return undefined;
+  try {
+    return prepareSections(scenario, registry, { files: data.files, gunzip: gunzipData }, new BlobStore(sha256Node));
+  } catch (error) {
+    if (error instanceof SectionRefused) return undefined;
     throw error;
   }
 }

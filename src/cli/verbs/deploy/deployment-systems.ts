@@ -11,12 +11,15 @@ import { contentOf } from '../../../terminal/deployment-record.ts';
 import type { ChosenKeys } from './deployment-keys.ts';
 
 export async function addedBySystems(
-  { scenario, place }: LoadedScenario,
+  { scenario, place, recordDefaults }: LoadedScenario,
   keys: ChosenKeys,
   folder: string,
+  prepare: DeploymentRequest['prepare'],
 ): Promise<SystemDeployment> {
   const request: DeploymentRequest = {
     scenario,
+    recordDefaults,
+    prepare,
     secretOf(node) {
       const pem = keys.pemOf(node);
       return pem === undefined ? undefined : seedOf(pem);

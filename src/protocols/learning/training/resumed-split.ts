@@ -93,7 +93,7 @@ export const hasOtherSplit = (section: ValueMap): boolean =>
 export const whyUnscored = 'the earlier run may have trained on rows that this run holds out';
 
 /** Names only the remedies that can give this training a score. */
-export function warnOfOtherSplit(provenance: SectionProvenance = {}): string {
+export function adviseOnScore(provenance: SectionProvenance = {}): string {
   const { rowMarks, earlierSplit, isSplitUnknown = false, startsWithoutSplit = false } = provenance;
   // Only data that Orrery reads and deals itself have marks, and only they take `testData`.
   const takesTestData = rowMarks !== undefined;
@@ -103,6 +103,9 @@ export function warnOfOtherSplit(provenance: SectionProvenance = {}): string {
     ...(hasOneSplit ? ['keep the earlier data, order and split'] : []),
     'train without resume and start',
   ];
-  const warning = `The model has no held-out score, because ${whyUnscored}. For a score, ${remedies.join(', or ')}.`;
-  return isSplitUnknown ? `${warning} ${heldOutIsNewAdvice}` : warning;
+  const advice = `For a score, ${remedies.join(', or ')}.`;
+  return isSplitUnknown ? `${advice} ${heldOutIsNewAdvice}` : advice;
 }
+
+export const warnOfOtherSplit = (provenance?: SectionProvenance): string =>
+  `The model has no held-out score, because ${whyUnscored}. ${adviseOnScore(provenance)}`;

@@ -167,7 +167,7 @@ test('rounds without noise are never called private: not by one site, a restart 
   project.write('first.safetensors', readFileSync(project.path(`${aggregator}/model.safetensors`)));
   for (const name of ['records.sqlite', 'journal']) rmSync(project.path(`${aggregator}/${name}`), { recursive: true });
   await project.output('privacy reset nodes/worker-00');
-  await project.train({ start: 'first.safetensors' });
+  await project.train({ start: 'first.safetensors', heldOutIsNew: true });
   expect(await project.artifact()).toMatchObject({ private: false, firstWeights: 'given' });
   const aside = readdirSync(project.path(`${aggregator}/earlier-models`));
   expect(aside.map((name) => project.model(`${aggregator}/earlier-models/${name}`))).toEqual([earlier]);
