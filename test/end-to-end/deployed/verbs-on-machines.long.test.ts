@@ -129,7 +129,8 @@ test('peers chat and send files, and a restored one has its key and contacts but
   await ada(`peer key-exchange start ${invitation} --peer bob`);
   await ada(`peer chat send ${(await ada('peer chat start bob')).chat} hello`);
   await expect.poll(() => textsOf(bob), { ...patiently, interval: 500 }).toEqual(['hello']);
-  expect((await project.orrery(`chat --data ${dataOf('peer-01')}`)).stderr).toContain(invitation);
+  const { stderr: waiting } = await project.orrery(`chat --data ${dataOf('peer-01')}`);
+  expect(waiting).toMatch(new RegExp(`'peer-01/[0-9a-f]+/\\.\\.#${key}'`, 'u'));
   expect(await project.refusal(`peer proxy set off --data ${dataOf('peer-01')}`)).toContain('node.yaml');
 
   await bob('peer work authorize ada');
