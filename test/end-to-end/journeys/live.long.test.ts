@@ -19,7 +19,6 @@ test('peers: a guest follows an invitation, and each reads the line of the other
   const user = createUser();
   const alice = user.start('chat --data alice --listen 127.0.0.1:0');
   const bob = user.start(`chat ${await alice.waitFor(/'(ws:.+)'/u)} --data bob --listen 127.0.0.1:0`);
-  alice.input.write(`${await alice.waitFor(/type: (\/accept \w+)/u)}\n`);
   await bob.waitFor(/ is here\./u);
   bob.input.write('Grüße, Alice\n');
   expect(await alice.waitFor(/^\w+> (.+)\n/mu)).toBe('Grüße, Alice');
