@@ -1,5 +1,6 @@
 /** Random sequences of calls give the same results on the simulated file system as on the real one. */
 import { execFileSync } from 'node:child_process';
+import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { folderWith } from '../../support/programs/programs.ts';
@@ -71,15 +72,50 @@ const player = `
     process.chdir('..');
   }`;
 
-test.skipIf(process.platform !== 'linux')('4,000 calls have the results of real ones (needs Linux)', async () => {
-  const names = [...Object.keys(calls), 'mkdir', 'mkdir', 'writeFile', 'rename', 'open', 'write'];
-  const call = (kind: string): unknown[] => [kind, ...calls[kind]!()];
-  const sequences = Array.from({ length: 50 }, () => Array.from({ length: 80 }, () => call(pick(...names))));
+/** Whether this kernel is an older one, which blames the final slash when a file is renamed onto a folder above it. */
+function blamesSlashFirst(): boolean {
+  const folder = folderWith({ file: '' });
+  try {
+    renameSync(join(folder, 'file'), `${folder}/`);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ENOTDIR';
+  }
+  return false;
+}
+
+async function expectRealResults(sequences: readonly unknown[][][]): Promise<void> {
   const folder = folderWith({ 'play.mjs': `const sequences = ${JSON.stringify(sequences)};${player}` });
   const file = join(folder, 'play.mjs');
   const real = execFileSync(process.execPath, [file], { cwd: temporaryFolder(), encoding: 'utf8' }).trim().split('\n');
   const simulated = await printedAlone(file);
-  const first = real.findIndex((line, index) => line !== simulated[index]);
+  const isOlderKernel = blamesSlashFirst();
+  const asOnThisKernel = (line = ''): string =>
+    isOlderKernel && /\["rename",[^\]]*\/"/u.test(line)
+      ? line.replace('ENOTEMPTY: directory not empty', 'ENOTDIR: not a directory')
+      : line;
+  const first = real.findIndex((line, index) => line !== simulated[index] && line !== asOnThisKernel(simulated[index]));
   expect(simulated[first]).toBe(real[first]);
-  expect(simulated).toHaveLength(4_000);
+  expect(simulated).toHaveLength(sequences.flat().length);
+}
+
+test.skipIf(process.platform !== 'linux')('4,000 calls have the results of real ones (needs Linux)', async () => {
+  const names = [...Object.keys(calls), 'mkdir', 'mkdir', 'writeFile', 'rename', 'open', 'write'];
+  const call = (kind: string): unknown[] => [kind, ...calls[kind]!()];
+  await expectRealResults(Array.from({ length: 50 }, () => Array.from({ length: 80 }, () => call(pick(...names)))));
+});
+
+test.skipIf(process.platform !== 'linux')('renames up and down a tree fail as real ones do (needs Linux)', async () => {
+  const tree = [
+    ['mkdir', 'a/b', { recursive: true }],
+    ['writeFile', 'a/b/file', ''],
+    ['symlink', 'b', 'a/link'],
+  ];
+  const spellings = (...paths: string[]): string[] => paths.flatMap((one) => [one, `${one}/`]);
+  const renames = spellings('a/b', 'a/b/file', 'a/link', 'a/link/file', 'a/missing').flatMap((inner) =>
+    spellings('a').flatMap((outer) => [
+      ['rename', inner, outer],
+      ['rename', outer, inner],
+    ]),
+  );
+  await expectRealResults([[...tree, ...renames]]);
 });

@@ -153,13 +153,14 @@ export class Names {
     const to = this.place(toPath, false);
     if (!isOrdinary(from) || !isOrdinary(to)) fail('EBUSY');
     const { inode = fail('ENOENT') } = from;
+    if (to.folder.links === 0) fail('ENOENT');
+    // Linux asks whether one path lies below the other before it looks at a final slash. Older kernels did so after.
+    if (isWithin(to.folder, inode)) fail('EINVAL');
+    if (to.inode !== undefined && isWithin(from.folder, to.inode)) fail('ENOTEMPTY');
     const isFolder = inode.kind === kinds.folder;
     if (!isFolder && (from.endsInSlash || to.endsInSlash)) fail('ENOTDIR');
-    if (to.folder.links === 0) fail('ENOENT');
-    if (isWithin(to.folder, inode)) fail('EINVAL');
     if (to.inode === inode) return;
     if (to.inode !== undefined) {
-      if (isWithin(from.folder, to.inode)) fail('ENOTEMPTY');
       if (isFolder !== (to.inode.kind === kinds.folder)) fail(isFolder ? 'ENOTDIR' : 'EISDIR');
       if (isFolder && to.inode.entries!.size > 0) fail('ENOTEMPTY');
     }
