@@ -10,6 +10,8 @@ import numpy as np
 from flwr.common import ndarrays_to_parameters, parameters_to_ndarrays
 
 ROUNDS = 4
+# A kill leaves half of a file only if it exceeds Python's buffer, which has 8 KiB before 3.14 and 128 KiB since.
+WEIGHTS = 20_000
 
 
 class Halving(fl.client.NumPyClient):
@@ -23,7 +25,7 @@ class Halving(fl.client.NumPyClient):
 class Resuming(fl.server.strategy.FedAvg):
     def __init__(self, saving, dies_in_round=None):
         newest = max(Path().glob("saved/*.npz"), key=os.path.getctime, default=None)
-        state = np.load(newest) if newest else {"round": 0, "weights": np.zeros(2000)}
+        state = np.load(newest) if newest else {"round": 0, "weights": np.zeros(WEIGHTS)}
         super().__init__(fraction_evaluate=0, initial_parameters=ndarrays_to_parameters([state["weights"]]))
         self.saving, self.dies_in_round, self.done = saving, dies_in_round, int(state["round"])
         self.config = fl.server.ServerConfig(ROUNDS - self.done)
