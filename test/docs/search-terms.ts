@@ -1,4 +1,7 @@
-/** The field's terms for which a reader may search, by the page below docs that must be found. */
+/**
+ * The field's terms for which a reader may search, by the page below docs that must be found. The site gives them to
+ * its search as the keywords of that page.
+ */
 const termsByPage: Readonly<Record<string, readonly string[]>> = {
   'guides/hunting': ['fault injection', 'chaos engineering', 'fuzzing', 'mutation testing'],
   'guides/operations': ['linearizability'],

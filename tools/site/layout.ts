@@ -1,6 +1,7 @@
 /** The frame around each page: the bar with the search, the sidebar, and the list of the page's headings. */
 
 import { posix } from 'node:path';
+import { searchTerms } from '../../test/docs/search-terms.ts';
 import type { Contents, Page } from './contents.ts';
 import { indexPage, type SidebarGroup, type SidebarSection } from './sidebar.ts';
 
@@ -31,6 +32,7 @@ export function renderPage(site: Site, page: Page, body: string): string {
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${heading === 'Orrery' ? heading : `${heading} · Orrery`}</title>
+${renderKeywords(site, page)}
 <link rel="icon" href="data:,">
 <link rel="stylesheet" href="${url('pagefind/pagefind-component-ui.css')}">
 <link rel="stylesheet" href="${url('theme/site.css')}">
@@ -51,6 +53,16 @@ ${renderOutline(body)}
 </body>
 </html>
 `;
+}
+
+/**
+ * Gives the search the field's terms that the page explains. By its text alone, a long page ranks below short ones that
+ * only mention a term, and "personalization" finds every page about persons, because both words have the same stem.
+ */
+function renderKeywords({ contents }: Site, page: Page): string {
+  const terms = searchTerms.filter(([, path]) => contents.addresses.get(path) === page.address).map(([term]) => term);
+  if (terms.length === 0) return '';
+  return `<meta name="keywords" content="${escapeHtml(terms.join(', '))}" data-pagefind-meta="keywords[content]">`;
 }
 
 function renderOutline(body: string): string {
