@@ -117,7 +117,7 @@ export const others: Readonly<Record<string, string>> = {
     dimensions person consentColumns`,
   'they apply to arrays and images, whose split and refusals test/ml/data/site-data.test.ts covers': `inputs testLabel
     channels imageSize colour sites.shape sites.scaling sites.vocabulary`,
-  'a deployed site ignores or declines them': 'dataset sites.folder saveEvery trainerAnswers',
+  'a deployed site ignores or declines them': 'dataset sites.folder saveEvery trainerAnswers heldOutIsNew',
   "they name or configure the owner's own code": `trainer trainerConfig trainerTimeout trainerProcesses strategies
     drawnInBase tiedTwice`,
   'they are weights, against which only differential privacy protects': 'start resume',
