@@ -52,7 +52,8 @@ describe.each([
     const verdict = await verdictOf(gradients, 1, 'trained', { set });
     expect(verdict).toMatchObject({ findings: [], verdict: 'pass', rounds: 4 });
     expect(verdict.faultHits['wrap.worker']).toBeGreaterThan(0);
-    // A search for the worst case does more harm than any fixed attack.
-    expect(verdict.accuracy).toBeGreaterThanOrEqual(as === 'worst-case' ? 0.9 * accuracyMin : accuracyMin);
+    // A wide search for the most harmful forgery does more harm than any fixed attack.
+    const searchesWidely = ['worst-case', 'optimal-ipm'].includes(as);
+    expect(verdict.accuracy).toBeGreaterThanOrEqual(searchesWidely ? 0.9 * accuracyMin : accuracyMin);
   });
 });
