@@ -2,10 +2,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { searchTerms } from '../../tools/site/search-terms.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { blocksOf, brokenLinks, commandsOf, linksOf, proseOf, readPages } from './pages.ts';
-import { searchTerms } from './search-terms.ts';
 
 const pages = readPages(repositoryRoot);
 const written = [...pages].filter(([path]) => !/^docs\/(?:reference|gallery)\//u.test(path));

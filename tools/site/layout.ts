@@ -1,8 +1,8 @@
 /** The frame around each page: the bar with the search, the sidebar, and the list of the page's headings. */
 
 import { posix } from 'node:path';
-import { searchTerms } from '../../test/docs/search-terms.ts';
 import type { Contents, Page } from './contents.ts';
+import { searchTerms } from './search-terms.ts';
 import { indexPage, type SidebarGroup, type SidebarSection } from './sidebar.ts';
 
 /** What all pages share. */
