@@ -139,7 +139,7 @@ export interface TransportRequest {
   readonly startLibp2p: (options: TransportOptions) => Promise<Transport>;
 }
 
-export interface DeploymentRequest extends Pick<LoadedScenario, 'recordDefaults'> {
+export interface DeploymentRequest {
   readonly scenario: ResolvedScenario;
   /** Reads the data and prepares the sections, which may take long. Undefined if this machine cannot do that. */
   readonly prepare: () => Promise<Readonly<Record<string, ValueMap>> | undefined>;

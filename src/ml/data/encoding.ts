@@ -242,6 +242,14 @@ function scalesByName(encoding: Encoding, part: 'features' | 'targets'): Map<str
   );
 }
 
+/** Whether a feature that both encodings have has another mean in each, so that they were fitted to other rows. */
+export function hasOtherMeans(data: Encoding, model: Encoding): boolean {
+  const earlier = scalesByName(model, 'features');
+  return scalesByName(data, 'features')
+    .entries()
+    .some(([name, { mean }]) => mean !== (earlier.get(name)?.mean ?? mean));
+}
+
 /** The numbers of a table that evidently have another unit than the model's: by scaled name, each with its column. */
 function findOtherUnits(data: Encoding, model: Encoding, part: 'features' | 'targets'): Map<string, string> {
   const numbers = data.columns?.filter(({ kind }) => kind === 'number') ?? [];

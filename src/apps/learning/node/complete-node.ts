@@ -53,7 +53,7 @@ export async function completeNode(
   configuration: NodeConfiguration,
   scenario: LoadedScenario,
 ): Promise<NodeLoaded> {
-  const scoreWarnings = refuseWithheldScore(scenario, node.network.sections);
+  refuseWithheldScore(node.network.sections);
   const site = await withSite(scenario, configuration, node.network, node.program, listedNumberOf(node));
   if ('message' in site) return { kind: 'refused', problems: [site] };
   let completed: NodeLoaded;
@@ -65,7 +65,7 @@ export async function completeNode(
   }
   if (completed.kind === 'refused') return completed;
   const exposure = describeExposure(scenario, node.network.sections, node.specification.role.name);
-  const withExposure = addOwnerNotes(completed.node, [...exposure, ...scoreWarnings]);
+  const withExposure = addOwnerNotes(completed.node, exposure);
   if (site.source === undefined) return { kind: 'loaded', node: withExposure };
   const repeat: Rereading = (reason) => readSiteAgain(node, configuration, scenario, reason);
   const withReading: SiteNode = { ...withExposure, siteReading: { source: site.source, repeat } };

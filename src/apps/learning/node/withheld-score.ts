@@ -4,26 +4,16 @@
  */
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import type { DeploymentRequest, SystemDeployment } from '../../../live/service/live-services.ts';
 import { asTrainedSection } from '../../../protocols/learning/training/provenance.ts';
 import { adviseOnScore, hasOtherSplit, whyUnscored } from '../../../protocols/learning/training/resumed-split.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 
-/**
- * Throws `SectionRefused` for such prepared `sections`. A site goes by its own record instead. A training that began
- * under Orrery 0.5.0 or earlier must go on, so the result has a warning for it.
- */
-export function refuseWithheldScore(
-  { recordDefaults }: Pick<LoadedScenario, 'recordDefaults'>,
-  sections: Sections,
-): string[] {
+/** Throws `SectionRefused` for such prepared `sections`. A site goes by its own record instead. */
+export function refuseWithheldScore(sections: Sections): void {
   const found = Object.entries(sections).find(([, section]) => hasOtherSplit(section) && !('sites' in section));
-  if (found === undefined) return [];
-  if (recordDefaults().edition !== undefined) {
-    return [`warning: the held-out score of this training may be too high, because ${whyUnscored}.`];
-  }
+  if (found === undefined) return;
 
   const [key, section] = found;
   const advice = adviseOnScore(asTrainedSection(section).modelProvenance);
@@ -33,6 +23,6 @@ export function refuseWithheldScore(
 
 /** The same check for `orrery deploy`. Where that lacks the data, it is left to the nodes. */
 export async function checkDeployedScore(request: DeploymentRequest): Promise<SystemDeployment> {
-  const words = refuseWithheldScore(request, (await request.prepare()) ?? {});
-  return { files: new Map(), ports: [], words };
+  refuseWithheldScore((await request.prepare()) ?? {});
+  return { files: new Map(), ports: [], words: [] };
 }

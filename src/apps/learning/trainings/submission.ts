@@ -108,7 +108,7 @@ export async function makeSummary(
 
   try {
     const summary = summaryBytes(loaded, place([]).at.file, data.files, spared);
-    refuseWithheldScore(loaded, sectionsOfSummary(summary));
+    refuseWithheldScore(sectionsOfSummary(summary));
     return summary;
   } catch (error) {
     if (error instanceof SectionRefused) throw new TrainingRefused([{ ...place(error.path), message: error.message }]);

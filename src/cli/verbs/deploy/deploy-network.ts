@@ -113,7 +113,7 @@ export async function deployNetwork(
   const target = networkTarget(plan, flags, { file: file!, loaded, data, paths: [] });
   const record = withVolumes(readRecord(flags.out), { ...plan, shares: target.shares ?? new Map() }, flags);
   const keys: ChosenKeys = chooseKeys(flags.out, record, nodeIdsOf(plan.nodes), target.keyCopies);
-  const prepare = () => prepareIfPossible(loaded, data, surroundings.terminal);
+  const prepare = () => prepareIfPossible(loaded, file!, data, surroundings.terminal);
   const systemAdditions = await addedBySystems(loaded, keys, flags.out, prepare);
   const route: CarrierRoute | undefined = signed && routeOf(loaded, systemAdditions.files);
   const routeFiles = route === undefined ? [] : [[routeFileOf('roster.json'), routeText(route)] as const];

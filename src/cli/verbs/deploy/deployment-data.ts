@@ -130,17 +130,16 @@ async function readData(
 
 /** The prepared sections; undefined if this machine lacks the data, or cannot prepare them. Nothing is downloaded. */
 export async function prepareIfPossible(
-  { scenario, registry, place }: LoadedScenario,
-  { files }: DeploymentData,
-  terminal: Terminal,
+  loaded: LoadedScenario,
+  file: string,
+  data: DeploymentData,
+  { environment, interrupted }: Terminal,
 ): Promise<Record<string, ValueMap> | undefined> {
-  const options = { isOffline: true, signal: terminal.interrupted };
-  const read = () => readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment), options);
-  const data = files === undefined ? await read().finally(stopIdlePrograms) : { kind: 'read' as const, files };
-  if (terminal.interrupted.aborted) throw new CommandRefused('interrupted, and nothing was written');
-  if (data.kind === 'refused') return undefined;
+  const { files } = data.files ? data : await readData(loaded, file, [], dataFoldersOf(environment), interrupted);
+  if (interrupted.aborted) throw new CommandRefused('interrupted, and nothing was written');
+  if (files === undefined) return undefined;
   try {
-    return prepareSections(scenario, registry, { files: data.files, gunzip: gunzipData }, new BlobStore(sha256Node));
+    return prepareSections(loaded.scenario, loaded.registry, { files, gunzip: gunzipData }, new BlobStore(sha256Node));
   } catch (error) {
     if (error instanceof SectionRefused) return undefined;
     throw error;

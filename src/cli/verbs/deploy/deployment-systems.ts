@@ -11,14 +11,13 @@ import { contentOf } from '../../../terminal/deployment-record.ts';
 import type { ChosenKeys } from './deployment-keys.ts';
 
 export async function addedBySystems(
-  { scenario, place, recordDefaults }: LoadedScenario,
+  { scenario, place }: LoadedScenario,
   keys: ChosenKeys,
   folder: string,
   prepare: DeploymentRequest['prepare'],
 ): Promise<SystemDeployment> {
   const request: DeploymentRequest = {
     scenario,
-    recordDefaults,
     prepare,
     secretOf(node) {
       const pem = keys.pemOf(node);

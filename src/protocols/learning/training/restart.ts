@@ -23,6 +23,7 @@ import { describePersonFeature } from './data-persons.ts';
 import { TrainingProvenance } from './node-provenance.ts';
 import type { TrainingConfig } from './options.ts';
 import { buildMetadata, provenanceMetadataKeys, asTrainedSection } from './provenance.ts';
+import { findLearnedSplit, whyOtherSplit, whyOtherUnnamedSplit } from './restarted-split.ts';
 import { isTrainingRole, type SiteOptions } from './site-options.ts';
 import { markSplit } from './start-split.ts';
 import {
@@ -34,7 +35,6 @@ import {
   StoredProvenance,
   termsBehind,
   unrecorded,
-  type LearnedSplit,
   type TermsPeriod,
 } from './stored-provenance.ts';
 
@@ -239,20 +239,6 @@ function continueMarks(marks: Metadata, earlierMarks: Metadata = {}): Metadata {
   return { ...kept, ...(personal in earlierMarks && { [personal]: 'true' }) };
 }
 
-/** Undefined for a built-in data set, which has one split, and for sites and enrolled rows, which are no part of one. */
-function findLearnedSplit(section: ValueMap): LearnedSplit | undefined {
-  const { consent, modelProvenance: { encoding, splitMark } = {} } = asTrainedSection(section);
-  if ('sites' in section || consent?.rows === 'enrolled') return undefined;
-  return splitMark ?? (encoding === undefined ? undefined : null);
-}
-
-/** Actors score every model on the section's test set, so a start on another split is refused. */
-function whyOtherSplit(section: ValueMap, earlierSplit: LearnedSplit | undefined): string | undefined {
-  const { splitMark } = asTrainedSection(section).modelProvenance ?? {};
-  if (splitMark === undefined || earlierSplit === undefined || splitMark === earlierSplit) return undefined;
-  return 'its training began with other rows or another split of them, so its model may have learned rows that are held out now, and would get too high a score';
-}
-
 function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenance> {
   const { role, stored } = node;
   if (stored !== undefined && !Schema.is(StoredProvenance)(stored)) {
@@ -276,7 +262,10 @@ function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<Ope
 
   // A worker's dealt rows come encoded from its aggregator.
   const usesOwnData = !isFederated || role === 'aggregator' || 'sites' in section;
-  const otherSplit = whyOtherSplit(section, earlierProvenance?.split);
+  const isSplitUnnamed = usesOwnData && earlierProvenance !== undefined && earlierProvenance.split === undefined;
+  const otherSplit = isSplitUnnamed
+    ? whyOtherUnnamedSplit(node, earlierProvenance)
+    : whyOtherSplit(section, earlierProvenance?.split);
   if (otherSplit !== undefined) return refusal(node, otherSplit);
   const learnedSplit = usesOwnData ? findLearnedSplit(section) : undefined;
   const split = learnedSplit === undefined ? earlierProvenance?.split : learnedSplit;

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { systems } from '../../../../src/actors/systems.ts';
+import { readAllRecords } from '../../../../src/apps/learning/node/model-records.ts';
 import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';
 import { readNodeConfiguration } from '../../../../src/live/service/configuration/node-configuration.ts';
 import { NodeLog } from '../../../../src/live/service/monitoring/node-log.ts';
@@ -9,6 +10,7 @@ import { superviseMachine } from '../../../../src/live/service/supervisor/machin
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { version } from '../../../../src/platform/version.ts';
 import { openFederated } from '../../../../src/protocols/learning/training/restart.ts';
+import type { StoredProvenance } from '../../../../src/protocols/learning/training/stored-provenance.ts';
 import { withHash } from '../../../../src/protocols/personal-data/documents.ts';
 import { loadNode } from '../../../live/service/start/loading.ts';
 import { clinic, privacy, PrivateProject, publicTable } from '../../../support/learning/private-project.ts';
@@ -232,6 +234,32 @@ test('an aggregator does not continue on other rows or another split, but on reo
   project.write('public.csv', reordered);
   await expectRefusal({ seed: 2 });
   await project.train({ ...dealt, rounds: 2 });
+});
+
+test('the same holds for the records of 0.5.0, which name no split and kept no persons together', async () => {
+  const project = await deployed();
+  await project.train(dealt);
+  const folder = openNodeFolder(project.path(aggregator));
+  const { stored, ...found } = readAllRecords(folder.records);
+  const { split, ...unnamed } = stored as StoredProvenance;
+  onTestFinished(() => folder.close());
+  expect(split).toBeTypeOf('number');
+  const restartOn = async (table: string, changes: object = {}) => {
+    project.write('public.csv', table);
+    const { loaded } = await project.load('aggregator-00', { ...dealt, ...changes });
+    const { sections, shared } = loaded.node.network;
+    return openFederated({ ...found, stored: unnamed, role: 'aggregator', section: sections['training']!, shared });
+  };
+
+  for (const table of [otherTables.shuffled, otherTables.appended]) {
+    expect(await restartOn(table)).toMatch(/other rows or another split.*held out now/u);
+  }
+  expect(await restartOn(publicTable, { seed: 2 })).toMatch(/other rows or another split/u);
+  const ofPersons = [`${header},patient_id`, ...rows.map((row, at) => `${row},p${at >> 1}`)].join('\n');
+  expect(await restartOn(ofPersons)).toMatch(/a person's rows together.*held out now/u);
+
+  expect(await restartOn(ofPersons, { person: 'off', ignore: ['patient_id'] })).toBeTypeOf('object');
+  for (const table of [publicTable, reordered]) expect(await restartOn(table)).toBeTypeOf('object');
 });
 
 test('an aggregator without records and the others ignore each other if its table has other rows', async () => {

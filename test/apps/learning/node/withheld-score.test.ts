@@ -44,7 +44,7 @@ test('deploy and submit refuse it, and say what to do', async () => {
   await project.output(`${deploy} --set training.testData=other.csv`);
 });
 
-test('a node refuses it, unless the rows are new or the training began under 0.5.0', async () => {
+test('a node refuses it, also with the mark of 0.5.0, unless the rows are new', async () => {
   const project = await trainAndEdit();
   await writeLiveNetwork(project.folder, { workers: 2 });
   const load = async (keys: object) => {
@@ -55,11 +55,10 @@ test('a node refuses it, unless the rows are new or the training began under 0.5
     return loadNode(read.configuration, { systems, dataFolders: undefined });
   };
 
-  expect(await load({ training: continued })).toMatchObject({
-    problems: [{ path: 'training.start', message: expect.stringMatching(/testData.*heldOutIsNew/u) }],
-  });
-  expect(await load({ training: { ...continued, heldOutIsNew: true } })).toMatchObject({ kind: 'loaded' });
-  expect(await load({ training: continued, edition: 7 })).toMatchObject({
-    node: { notes: expect.arrayContaining([expect.stringContaining('may be too high')]) },
-  });
+  for (const mark of [{}, { edition: 1 }, { edition: 7 }]) {
+    expect(await load({ ...mark, training: continued })).toMatchObject({
+      problems: [{ path: 'training.start', message: expect.stringMatching(/testData.*heldOutIsNew/u) }],
+    });
+    expect(await load({ ...mark, training: { ...continued, heldOutIsNew: true } })).toMatchObject({ kind: 'loaded' });
+  }
 });

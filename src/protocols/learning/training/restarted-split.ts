@@ -1,0 +1,45 @@
+/**
+ * Finds out whether a deployed node restarts on another split than its stored model has learned from. Actors score every
+ * model on the section's test set, so such a start is refused.
+ */
+import type { NodeAtStart } from '../../../authoring/protocols/results/provenance.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { isBlobRef } from '../../../kernel/storage/blobs.ts';
+import { decodeDataset } from '../../../ml/data/dataset.ts';
+import { hasOtherMeans, parseEncoding } from '../../../ml/data/encoding.ts';
+import { asTrainedSection, provenanceMetadataKeys } from './provenance.ts';
+import type { LearnedSplit, StoredProvenance } from './stored-provenance.ts';
+
+const harm = 'so its model may have learned rows that are held out now, and would get too high a score';
+const otherRows = `its training began with other rows or another split of them, ${harm}`;
+const splitByRows = `its training began under Orrery 0.5.0 or earlier, which did not keep a person's rows together, ${harm}`;
+
+/** Undefined for a built-in data set, which has one split, and for sites and enrolled rows, which are no part of one. */
+export function findLearnedSplit(section: ValueMap): LearnedSplit | undefined {
+  const { consent, modelProvenance: { encoding, splitMark } = {} } = asTrainedSection(section);
+  if ('sites' in section || consent?.rows === 'enrolled') return undefined;
+  return splitMark ?? (encoding === undefined ? undefined : null);
+}
+
+/** Why a node must not go on with the split of `continued`, which is its section in the stored model's encoding. */
+export function whyOtherSplit(continued: ValueMap, earlierSplit: LearnedSplit | undefined): string | undefined {
+  const { splitMark } = asTrainedSection(continued).modelProvenance ?? {};
+  const isOther = splitMark !== undefined && earlierSplit !== undefined && splitMark !== earlierSplit;
+  return isOther ? otherRows : undefined;
+}
+
+/** The same for the records of 0.5.0 and earlier. They name no split, but their scaling is that of the training rows. */
+export function whyOtherUnnamedSplit(
+  { section, shared }: NodeAtStart,
+  { marks }: StoredProvenance,
+): string | undefined {
+  if (typeof findLearnedSplit(section) !== 'number') return undefined;
+
+  const { train = null } = section;
+  const bytes = isBlobRef(train) ? shared.find(train) : undefined;
+  if (bytes !== undefined && decodeDataset(bytes, 'training set').persons !== undefined) return splitByRows;
+
+  const own = parseEncoding(asTrainedSection(section).modelProvenance?.encoding);
+  const stored = parseEncoding(marks[provenanceMetadataKeys.encoding]);
+  return own !== undefined && stored !== undefined && hasOtherMeans(own, stored) ? otherRows : undefined;
+}
