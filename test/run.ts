@@ -99,6 +99,10 @@ async function runPlan({ checksTypes, lints, files, covered = [], choice }: Plan
   if (measures && hasPassed) add({ subject: 'coverage', passed: 0, failures: [], skipReasons: [] });
   await Promise.all(checks);
 
+  if (tier === '--all') {
+    const seconds = results.reduce((sum, { processorSeconds = 0 }) => sum + processorSeconds, 0);
+    say(`The test files took ${Math.round(seconds)} processor seconds.`);
+  }
   // A kill fails tests too, so only the reader can tell whether one of these fails now and then.
   const earlierFailures = earlier.flat().flatMap(({ failures }) => failures);
   for (const failure of new Set(earlierFailures)) say(`failed in an earlier attempt: ${failure}`);

@@ -45,7 +45,7 @@ function resultsOf(module: TestModule): Results {
     for (const { message } of suite.errors()) failures.push(failureLine(file, message));
   }
   if (['queued', 'pending'].includes(module.state())) failures.push(failureLine(file, 'it did not end'));
-  return { subject: file, passed, failures, skipReasons };
+  return { subject: file, passed, failures, skipReasons, processorSeconds: module.meta().processorSeconds };
 }
 
 function recordCostOf(module: TestModule): void {

@@ -7,6 +7,8 @@ export interface Results {
   readonly failures: readonly string[];
   /** One for each skipped test. */
   readonly skipReasons: readonly string[];
+  /** What a test file has cost, if it ran to its end. */
+  readonly processorSeconds?: number | undefined;
 }
 
 export const failureOf = (subject: string, failure: string): Results => ({
