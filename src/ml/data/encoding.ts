@@ -242,12 +242,16 @@ function scalesByName(encoding: Encoding, part: 'features' | 'targets'): Map<str
   );
 }
 
-/** Whether a feature that both encodings have has another mean in each, so that they were fitted to other rows. */
+/**
+ * Whether two encodings were fitted to other rows, as far as the means of their features show that. Only columns with
+ * the same categories count, because merged spellings change a category's mean too.
+ */
 export function hasOtherMeans(data: Encoding, model: Encoding): boolean {
-  const earlier = scalesByName(model, 'features');
-  return scalesByName(data, 'features')
-    .entries()
-    .some(([name, { mean }]) => mean !== (earlier.get(name)?.mean ?? mean));
+  const earlierColumns = placedColumns(model.columns ?? []);
+  const columns = data.columns?.filter(({ column, texts }) => isSame(texts, earlierColumns.get(column)?.texts)) ?? null;
+  const [own, earlier] = [scalesByName(data, 'features'), scalesByName(model, 'features')];
+  const differs = (name: string): boolean => earlier.has(name) && own.get(name)?.mean !== earlier.get(name)!.mean;
+  return scaledNames({ ...data, columns }, 'features').some(differs);
 }
 
 /** The numbers of a table that evidently have another unit than the model's: by scaled name, each with its column. */

@@ -113,6 +113,7 @@ function provenanceOf(
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(found.rowMarks && { rowMarks: found.rowMarks }),
     ...(splitMark !== undefined && { splitMark }),
+    ...(found.isSplitDrawn === false && encoding && raw.testData === undefined && { isTestFound: true }),
     ...(found.classNames && { classNames: found.classNames }),
     ...(misfit !== undefined && { misfit }),
     ...(askingConsent && { askingConsent }),

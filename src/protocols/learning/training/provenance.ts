@@ -60,6 +60,8 @@ export type SectionProvenance = {
   readonly rowMarks?: RowMarks;
   /** Names the data and their split, if Orrery has drawn that. */
   readonly splitMark?: number;
+  /** Whether Orrery has found the test set among the data, as it finds a folder's test.csv. */
+  readonly isTestFound?: boolean;
   /** The names that a trainer has for the classes of its own data set. */
   readonly classNames?: readonly string[];
   /** Why the data could not be matched to the model that the training starts from. */

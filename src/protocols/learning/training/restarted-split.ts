@@ -12,7 +12,8 @@ import type { LearnedSplit, StoredProvenance } from './stored-provenance.ts';
 
 const harm = 'so its model may have learned rows that are held out now, and would get too high a score';
 const otherRows = `its training began with other rows or another split of them, ${harm}`;
-const splitByRows = `its training began under Orrery 0.5.0 or earlier, which did not keep a person's rows together, ${harm}`;
+const testDataAdvice = 'It goes on if testData names rows that the model has never seen';
+const splitByRows = `Orrery 0.5.0 or earlier began its training, and did not keep a person's rows together, ${harm}`;
 
 /** Undefined for a built-in data set, which has one split, and for sites and enrolled rows, which are no part of one. */
 export function findLearnedSplit(section: ValueMap): LearnedSplit | undefined {
@@ -29,17 +30,20 @@ export function whyOtherSplit(continued: ValueMap, earlierSplit: LearnedSplit | 
 }
 
 /** The same for the records of 0.5.0 and earlier. They name no split, but their scaling is that of the training rows. */
-export function whyOtherUnnamedSplit(
-  { section, shared }: NodeAtStart,
-  { marks }: StoredProvenance,
-): string | undefined {
-  if (typeof findLearnedSplit(section) !== 'number') return undefined;
+export function whyOtherUnnamedSplit(node: NodeAtStart, { marks }: StoredProvenance): string | undefined {
+  const { section, shared } = node;
+  const { encoding, splitMark, isTestFound = false } = asTrainedSection(section).modelProvenance ?? {};
+  const isDrawn = splitMark !== undefined;
+  // Those versions also trained on a folder's test.csv.
+  if (findLearnedSplit(section) === undefined || !(isDrawn || isTestFound)) return undefined;
 
   const { train = null } = section;
-  const bytes = isBlobRef(train) ? shared.find(train) : undefined;
-  if (bytes !== undefined && decodeDataset(bytes, 'training set').persons !== undefined) return splitByRows;
+  const bytes = isDrawn && isBlobRef(train) ? shared.find(train) : undefined;
+  if (bytes !== undefined && decodeDataset(bytes, 'training set').persons !== undefined) {
+    return `${splitByRows}. ${testDataAdvice}`;
+  }
 
-  const own = parseEncoding(asTrainedSection(section).modelProvenance?.encoding);
-  const stored = parseEncoding(marks[provenanceMetadataKeys.encoding]);
-  return own !== undefined && stored !== undefined && hasOtherMeans(own, stored) ? otherRows : undefined;
+  const [own, stored] = [encoding, marks[provenanceMetadataKeys.encoding]].map(parseEncoding);
+  const isOther = own !== undefined && stored !== undefined && hasOtherMeans(own, stored);
+  return isOther ? `${otherRows}. ${testDataAdvice}` : undefined;
 }

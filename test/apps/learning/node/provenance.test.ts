@@ -257,7 +257,13 @@ test('the same holds for the records of 0.5.0, which name no split and kept no p
   expect(await restartOn(publicTable, { seed: 2 })).toMatch(/other rows or another split/u);
   const ofPersons = [`${header},patient_id`, ...rows.map((row, at) => `${row},p${at >> 1}`)].join('\n');
   expect(await restartOn(ofPersons)).toMatch(/a person's rows together.*held out now/u);
+  project.write('parts/train.csv', [header, ...rows.slice(4)].join('\n'));
+  project.write('parts/test.csv', [header, ...rows.slice(0, 4)].join('\n'));
+  expect(await restartOn(publicTable, { dataset: 'csv:parts/' })).toMatch(/other rows or another split.*testData/u);
 
+  expect(await restartOn(ofPersons, { dataset: 'csv:parts/train.csv', testData: 'parts/test.csv' })).toBeTypeOf(
+    'object',
+  );
   expect(await restartOn(ofPersons, { person: 'off', ignore: ['patient_id'] })).toBeTypeOf('object');
   for (const table of [publicTable, reordered]) expect(await restartOn(table)).toBeTypeOf('object');
 });
