@@ -10,7 +10,8 @@ import { omitKey } from '../../../kernel/collections/maps.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused, decodeDataset, encodeDataset } from '../../../ml/data/dataset.ts';
-import { fitTo, isSame, parseEncoding, whyUnmatched } from '../../../ml/data/encoding.ts';
+import { fitTo, isSame, parseEncoding, placedColumns, whyUnmatched } from '../../../ml/data/encoding.ts';
+import { fewOf } from '../../../ml/data/own-samples.ts';
 import { recoded } from '../../../ml/data/recoding.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import type { Metadata } from '../../../ml/models/safetensors.ts';
@@ -85,6 +86,16 @@ function refuseForbiddenFeature(
   return cause && `its model ${cause}. Otherwise, ${describeNewStart(node)}. Nothing was changed`;
 }
 
+/** Names the columns in which the stored model tells more categories apart than the scenario's data have. */
+function adviseOnSpellings({ section }: NodeAtStart, { marks }: StoredProvenance): string {
+  const columns = placedColumns(parseEncoding(asTrainedSection(section).modelProvenance?.encoding)?.columns ?? []);
+  const merged = (parseEncoding(marks[provenanceMetadataKeys.encoding])?.columns ?? [])
+    .filter(({ column, texts }) => texts.length > (columns.get(column)?.texts.length ?? Infinity))
+    .map(({ column }) => column);
+  if (merged.length === 0) return '';
+  return `. Its model has more categories in ${fewOf(merged)}: if those are spellings such as Yes and yes, name the column under verbatim`;
+}
+
 function whyOtherModel(
   node: NodeAtStart,
   earlierProvenance: StoredProvenance | undefined,
@@ -93,7 +104,7 @@ function whyOtherModel(
   const { model } = asTrainedSection(node.section);
   const comparison = `than that of the scenario (${describeSizedModel(model)})`;
   if (earlierProvenance !== undefined && !haveSameTensors(earlierProvenance.model, model)) {
-    return `it holds another model (${describeSizedModel(earlierProvenance.model)}) ${comparison}`;
+    return `it holds another model (${describeSizedModel(earlierProvenance.model)}) ${comparison}${adviseOnSpellings(node, earlierProvenance)}`;
   }
   if (heldModel === null || heldModel.bytes === 4 * parameterCount(model)) return undefined;
   return `it holds another model (${heldModel.bytes / 4} parameters) ${comparison}`;

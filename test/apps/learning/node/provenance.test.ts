@@ -268,6 +268,13 @@ test('the same holds for the records of 0.5.0, which name no split and kept no p
   for (const table of [publicTable, reordered]) expect(await restartOn(table)).toBeTypeOf('object');
 });
 
+test('an aggregator whose model keeps spellings apart names the key with which it goes on', async () => {
+  const project = await deployed();
+  project.write('public.csv', publicTable.replaceAll(/west(?=,low)/gu, 'West'));
+  await project.train({ ...dealt, verbatim: ['site'] });
+  await expect((await project.start('aggregator-00', dealt)).ended).rejects.toThrow(/in "site".*under verbatim/u);
+});
+
 test('an aggregator without records and the others ignore each other if its table has other rows', async () => {
   const project = await deployed();
   // Raw features have no scaling that would show the difference.
