@@ -134,6 +134,17 @@ function stopParsing({ parser }: Socket & { readonly parser?: { onIncoming: () =
   if (parser !== undefined && parser !== null) parser.onIncoming = () => 2;
 }
 
+/**
+ * Ends a kept connection whose time is up. Node would do so without reading it, and so lose a request that arrived
+ * while the event loop was busy.
+ */
+function closeIfIdle(socket: Socket): void {
+  const { bytesRead } = socket;
+  setImmediate(() => {
+    if (socket.bytesRead === bytesRead) socket.destroy();
+  });
+}
+
 export class GatedServer {
   /** The server, which does not listen yet. */
   readonly server: Server;
@@ -171,6 +182,7 @@ export class GatedServer {
       .on('request', (request, response) => this.#take(request, response))
       .on('checkExpectation', ({ socket }) => this.#reject(socket, 'malformed', 417))
       .on('connection', (socket) => this.#connect(socket))
+      .on('timeout', closeIfIdle)
       .on('clientError', (error, socket) => this.#fail(error, socket as Socket));
   }
 

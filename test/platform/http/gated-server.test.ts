@@ -125,6 +125,26 @@ it.each([
   expect(await text(socket)).toMatch(new RegExp(`^HTTP/1.1 ${status} `, 'u'));
 });
 
+it.each([
+  ['answers a request that arrived meanwhile', 'GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n', 2],
+  ['closes one that was idle', '', 1],
+])('after a stall that outlasts a kept connection, %s', async (_, bytes, answers) => {
+  const { server, port } = await served({});
+  Object.assign(server, { keepAliveTimeout: 50, keepAliveTimeoutBuffer: 0 });
+  const socket = connect(port, '127.0.0.1');
+  server.once('request', (_request, response: ServerResponse) =>
+    // Timers run between this callback and the next reading of sockets.
+    response.once('finish', () =>
+      setImmediate(() => {
+        socket.write(bytes);
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+      }),
+    ),
+  );
+  socket.write('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  expect((await text(socket)).match(/HTTP\/1.1 200/gu)).toHaveLength(answers);
+});
+
 it('does not read on in the body of a refused request', async () => {
   const { port } = await served({ underPressure: 'none' });
   const headers = { connection: 'keep-alive', 'transfer-encoding': 'chunked' };
