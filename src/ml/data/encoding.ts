@@ -243,7 +243,7 @@ function scalesByName(encoding: Encoding, part: 'features' | 'targets'): Map<str
 }
 
 /**
- * Whether two encodings were fitted to other rows, as far as the means of their features show that. Only columns with
+ * Whether two encodings were fitted to different rows, as far as the means of their features show that. Only columns with
  * the same categories count, because merged spellings change a category's mean too.
  */
 export function hasOtherMeans(data: Encoding, model: Encoding): boolean {

@@ -34,7 +34,7 @@ export function whyOtherUnnamedSplit(node: NodeAtStart, { marks }: StoredProvena
   const { section, shared } = node;
   const { encoding, splitMark, isTestFound = false } = asTrainedSection(section).modelProvenance ?? {};
   const isDrawn = splitMark !== undefined;
-  // Those versions also trained on a folder's test.csv.
+  // A found test set is checked too, because those versions trained on a folder's test.csv.
   if (findLearnedSplit(section) === undefined || !(isDrawn || isTestFound)) return undefined;
 
   const { train = null } = section;
