@@ -242,16 +242,20 @@ function scalesByName(encoding: Encoding, part: 'features' | 'targets'): Map<str
   );
 }
 
+export type RowComparison = 'same' | 'other' | 'unknown';
+
 /**
- * Whether two encodings were fitted to different rows, as far as the means of their features show that. Only columns with
- * the same categories count, because merged spellings change a category's mean too.
+ * Whether two encodings were fitted to the same rows, as far as the means of their features show that. Only columns with
+ * the same categories count, because merged spellings change a category's mean too. The answer is `unknown` for raw
+ * features and texts, which have no means, and for constant features, which have the same mean in any rows.
  */
-export function hasOtherMeans(data: Encoding, model: Encoding): boolean {
+export function compareFittedRows(data: Encoding, model: Encoding): RowComparison {
   const earlierColumns = placedColumns(model.columns ?? []);
   const columns = data.columns?.filter(({ column, texts }) => isSame(texts, earlierColumns.get(column)?.texts)) ?? null;
   const [own, earlier] = [scalesByName(data, 'features'), scalesByName(model, 'features')];
-  const differs = (name: string): boolean => earlier.has(name) && own.get(name)?.mean !== earlier.get(name)!.mean;
-  return scaledNames({ ...data, columns }, 'features').some(differs);
+  const names = scaledNames({ ...data, columns }, 'features').filter((name) => own.has(name) && earlier.has(name));
+  if (names.some((name) => own.get(name)!.mean !== earlier.get(name)!.mean)) return 'other';
+  return names.some((name) => earlier.get(name)!.deviation !== 0) ? 'same' : 'unknown';
 }
 
 /** The numbers of a table that evidently have another unit than the model's: by scaled name, each with its column. */

@@ -114,6 +114,7 @@ function provenanceOf(
     ...(found.rowMarks && { rowMarks: found.rowMarks }),
     ...(splitMark !== undefined && { splitMark }),
     ...(found.isSplitDrawn === false && encoding && raw.testData === undefined && { isTestFound: true }),
+    ...(encoding && misfit === undefined && encodingIn(metadata) && { hasScalingOfStart: true }),
     ...(found.classNames && { classNames: found.classNames }),
     ...(misfit !== undefined && { misfit }),
     ...(askingConsent && { askingConsent }),

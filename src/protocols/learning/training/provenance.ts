@@ -62,6 +62,8 @@ export type SectionProvenance = {
   readonly splitMark?: number;
   /** Whether Orrery has found the test set among the data, as it finds a folder's test.csv. */
   readonly isTestFound?: boolean;
+  /** Whether `encoding` has the scaling of the first weights, so that its means are not those of the data. */
+  readonly hasScalingOfStart?: boolean;
   /** The names that a trainer has for the classes of its own data set. */
   readonly classNames?: readonly string[];
   /** Why the data could not be matched to the model that the training starts from. */

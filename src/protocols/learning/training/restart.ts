@@ -73,7 +73,7 @@ function describeNewStart({ role, section }: NodeAtStart): string {
 }
 
 const refusal = (node: NodeAtStart, difference: string): string =>
-  `${difference}. Nothing was changed: restore the scenario and its data, or ${describeNewStart(node)}`;
+  `${difference}. Nothing was changed. If you have edited the scenario or its data, restore them. Otherwise, ${describeNewStart(node)}`;
 
 function refuseForbiddenFeature(
   node: NodeAtStart,
@@ -273,9 +273,9 @@ function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<Ope
 
   // A worker's dealt rows come encoded from its aggregator.
   const usesOwnData = !isFederated || role === 'aggregator' || 'sites' in section;
-  const isSplitUnnamed = usesOwnData && earlierProvenance !== undefined && earlierProvenance.split === undefined;
+  const isSplitUnnamed = usesOwnData && progress.hasState && stored?.split === undefined;
   const otherSplit = isSplitUnnamed
-    ? whyOtherUnnamedSplit(node, earlierProvenance)
+    ? whyOtherUnnamedSplit(node, stored)
     : whyOtherSplit(section, earlierProvenance?.split);
   if (otherSplit !== undefined) return refusal(node, otherSplit);
   const learnedSplit = usesOwnData ? findLearnedSplit(section) : undefined;

@@ -6,12 +6,14 @@ import type { NodeAtStart } from '../../../authoring/protocols/results/provenanc
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isBlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset } from '../../../ml/data/dataset.ts';
-import { hasOtherMeans, parseEncoding } from '../../../ml/data/encoding.ts';
+import { compareFittedRows, parseEncoding, type RowComparison } from '../../../ml/data/encoding.ts';
 import { asTrainedSection, provenanceMetadataKeys } from './provenance.ts';
 import type { LearnedSplit, StoredProvenance } from './stored-provenance.ts';
 
 const harm = 'so its model may have learned rows that are held out now, and would get too high a score';
 const otherRows = `its training began with other rows or another split of them, ${harm}`;
+const unknownRows =
+  'its records do not show which rows its model has learned, as when Orrery 0.5.0 or earlier began the training, so the model might get too high a score';
 const testDataAdvice = 'It goes on if testData names rows that the model has never seen';
 const splitByRows = `Orrery 0.5.0 or earlier began its training, and did not keep a person's rows together, ${harm}`;
 
@@ -29,13 +31,18 @@ export function whyOtherSplit(continued: ValueMap, earlierSplit: LearnedSplit | 
   return isOther ? otherRows : undefined;
 }
 
-/** The same for the records of 0.5.0 and earlier. They name no split, but their scaling is that of the training rows. */
-export function whyOtherUnnamedSplit(node: NodeAtStart, { marks }: StoredProvenance): string | undefined {
+/**
+ * The same for the records of 0.5.0 and earlier, which name no split. Their training goes on only if their scaling shows
+ * that the training rows are the same. `stored` is undefined for the oldest records, which hold only the model.
+ */
+export function whyOtherUnnamedSplit(node: NodeAtStart, stored: StoredProvenance | undefined): string | undefined {
   const { section, shared } = node;
   const { encoding, splitMark, isTestFound = false } = asTrainedSection(section).modelProvenance ?? {};
   const isDrawn = splitMark !== undefined;
   // A found test set is checked too, because those versions trained on a folder's test.csv.
   if (findLearnedSplit(section) === undefined || !(isDrawn || isTestFound)) return undefined;
+  const hasLearnedBuiltInData = stored?.marks[provenanceMetadataKeys.dataset] !== undefined;
+  if (hasLearnedBuiltInData) return undefined;
 
   const { train = null } = section;
   const bytes = isDrawn && isBlobRef(train) ? shared.find(train) : undefined;
@@ -43,7 +50,18 @@ export function whyOtherUnnamedSplit(node: NodeAtStart, { marks }: StoredProvena
     return `${splitByRows}. ${testDataAdvice}`;
   }
 
-  const [own, stored] = [encoding, marks[provenanceMetadataKeys.encoding]].map(parseEncoding);
-  const isOther = own !== undefined && stored !== undefined && hasOtherMeans(own, stored);
-  return isOther ? `${otherRows}. ${testDataAdvice}` : undefined;
+  const rows = compareTrainingRows(section, stored);
+  // The test set of arrays or images is the user's own choice, which those versions followed too.
+  const isTestGiven = isTestFound && parseEncoding(encoding)?.columns === null;
+  if (rows === 'same' || (rows === 'unknown' && isTestGiven)) return undefined;
+  return `${rows === 'other' ? otherRows : unknownRows}. ${testDataAdvice}`;
+}
+
+function compareTrainingRows(section: ValueMap, stored: StoredProvenance | undefined): RowComparison {
+  const { encoding, hasScalingOfStart = false } = asTrainedSection(section).modelProvenance ?? {};
+  const [own, earlier] = [encoding, stored?.marks[provenanceMetadataKeys.encoding]].map(parseEncoding);
+  // The scaling was then recorded after the first rounds, which may have had other rows.
+  const hasUnrecordedRounds = stored?.periods.some(({ terms }) => terms === null) === true;
+  if (own === undefined || earlier === undefined || hasScalingOfStart || hasUnrecordedRounds) return 'unknown';
+  return compareFittedRows(own, earlier);
 }

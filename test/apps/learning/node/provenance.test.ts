@@ -236,36 +236,78 @@ test('an aggregator does not continue on other rows or another split, but on reo
   await project.train({ ...dealt, rounds: 2 });
 });
 
-test('the same holds for the records of 0.5.0, which name no split and kept no persons together', async () => {
-  const project = await deployed();
-  await project.train(dealt);
+/** Trains, and then restarts the aggregator on records that name no split, as those of 0.5.0. */
+async function trainWithoutSplit(project: Deployment, training: object) {
+  await project.train(training);
   const folder = openNodeFolder(project.path(aggregator));
   const { stored, ...found } = readAllRecords(folder.records);
   const { split, ...unnamed } = stored as StoredProvenance;
   onTestFinished(() => folder.close());
   expect(split).toBeTypeOf('number');
-  const restartOn = async (table: string, changes: object = {}) => {
-    project.write('public.csv', table);
-    const { loaded } = await project.load('aggregator-00', { ...dealt, ...changes });
-    const { sections, shared } = loaded.node.network;
-    return openFederated({ ...found, stored: unnamed, role: 'aggregator', section: sections['training']!, shared });
-  };
+  project.write('parts/train.csv', [header, ...rows.slice(4)].join('\n'));
+  project.write('parts/test.csv', [header, ...rows.slice(0, 4)].join('\n'));
 
+  const restartOn = async (table: string, changes: object = {}, records: object = {}) => {
+    project.write('public.csv', table);
+    const { loaded } = await project.load('aggregator-00', { ...training, ...changes });
+    const { sections, shared } = loaded.node.network;
+    const section = sections['training']!;
+    return openFederated({ ...found, stored: unnamed, ...records, role: 'aggregator', section, shared });
+  };
+  return { restartOn, unnamed };
+}
+
+const withTestData = { dataset: 'csv:parts/train.csv', testData: 'parts/test.csv' };
+const cannotTell = /its records do not show which rows its model has learned.*testData/u;
+
+test('the same holds for the records of 0.5.0, which name no split and kept no persons together', async () => {
+  const { restartOn } = await trainWithoutSplit(await deployed(), dealt);
   for (const table of [otherTables.shuffled, otherTables.appended]) {
     expect(await restartOn(table)).toMatch(/other rows or another split.*held out now/u);
   }
   expect(await restartOn(publicTable, { seed: 2 })).toMatch(/other rows or another split/u);
   const ofPersons = [`${header},patient_id`, ...rows.map((row, at) => `${row},p${at >> 1}`)].join('\n');
   expect(await restartOn(ofPersons)).toMatch(/a person's rows together.*held out now/u);
-  project.write('parts/train.csv', [header, ...rows.slice(4)].join('\n'));
-  project.write('parts/test.csv', [header, ...rows.slice(0, 4)].join('\n'));
   expect(await restartOn(publicTable, { dataset: 'csv:parts/' })).toMatch(/other rows or another split.*testData/u);
 
-  expect(await restartOn(ofPersons, { dataset: 'csv:parts/train.csv', testData: 'parts/test.csv' })).toBeTypeOf(
-    'object',
-  );
+  expect(await restartOn(ofPersons, withTestData)).toBeTypeOf('object');
   expect(await restartOn(ofPersons, { person: 'off', ignore: ['patient_id'] })).toBeTypeOf('object');
   for (const table of [publicTable, reordered]) expect(await restartOn(table)).toBeTypeOf('object');
+});
+
+test.for([
+  ['raw features', { features: 'raw' }],
+  ['data that take the scaling of start', { start: 'first/model.safetensors', heldOutIsNew: true }],
+] as const)('records of 0.5.0 go on only with testData for %s, whose means show no edit', async ([, keys]) => {
+  const project = await deployed();
+  project.write('plain.yaml', scenario(dealt));
+  if ('start' in keys) await project.output('run plain.yaml --out first');
+  const { restartOn } = await trainWithoutSplit(project, { ...dealt, ...keys });
+
+  for (const table of [otherTables.shuffled, publicTable]) expect(await restartOn(table)).toMatch(cannotTell);
+  expect(await restartOn(publicTable, { dataset: 'csv:parts/' })).toMatch(cannotTell);
+  expect(await restartOn(publicTable, withTestData)).toBeTypeOf('object');
+});
+
+test('records go on only with testData if their first rounds had no means, or none that can be compared', async () => {
+  const { restartOn, unnamed } = await trainWithoutSplit(await deployed(), dealt);
+  const { 'orrery.encoding': text, ...marks } = unnamed.marks;
+  const encoding = JSON.parse(text!);
+  const constant = { ...encoding.features, deviations: encoding.features.deviations.map(() => 0) };
+  const ofConstants = { ...marks, 'orrery.encoding': JSON.stringify({ ...encoding, features: constant }) };
+  const earlierRecords = [
+    undefined,
+    { ...unnamed, periods: [{ terms: null, since: '' }, ...unnamed.periods] },
+    { ...unnamed, marks },
+    { ...unnamed, marks: ofConstants },
+  ];
+
+  for (const stored of earlierRecords) {
+    expect(await restartOn(publicTable, {}, { stored })).toMatch(cannotTell);
+    expect(await restartOn(publicTable, withTestData, { stored })).toBeTypeOf('object');
+  }
+  const ofBuiltInData = { ...unnamed, marks: { ...marks, 'orrery.dataset': 'iris' } };
+  expect(await restartOn(publicTable, {}, { stored: ofBuiltInData })).toBeTypeOf('object');
 });
 
 test('an aggregator whose model keeps spellings apart names the key with which it goes on', async () => {

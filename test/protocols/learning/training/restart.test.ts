@@ -7,11 +7,21 @@ import { openLearner } from '../../../../src/protocols/learning/training/restart
 import type { StoredProvenance } from '../../../../src/protocols/learning/training/stored-provenance.ts';
 
 const model = { name: 'softmax', inputs: 3, classes: 2 };
+const encoding = JSON.stringify({
+  kind: 'columns',
+  shape: [1, 1, 3],
+  columns: null,
+  label: null,
+  predicts: 'classes',
+  outputs: ['low', 'high'],
+  features: { means: [1, 2, 3], deviations: [1, 1, 1] },
+  targets: null,
+});
 const withWeights = { weights: { blob: '0'.repeat(64), bytes: 32 } };
 
 /** A mark of null stands for a table with `testData`. Throws the reason of a refusal. */
 function startNode(splitMark: number | null, records: ValueMap, stored?: StoredProvenance): StoredProvenance {
-  const section = { model, modelProvenance: { encoding: '{}', ...(splitMark !== null && { splitMark }) } };
+  const section = { model, modelProvenance: { encoding, ...(splitMark !== null && { splitMark }) } };
   const blobs = new BlobStore(sha256Node);
   const opened = openLearner({ role: 'swarm-peer', section, records, stored, blobs, shared: blobs });
   if (typeof opened === 'string') throw new Error(opened);
@@ -34,17 +44,30 @@ test.each<[string, number | null, (number | null)[]]>([
   ['a split in place of test data', null, [1]],
   ['test data, and then the first split', 1, [null, 1]],
 ])('a restart with %s is refused', (_, first, later) => {
-  expect(() => restartWith(later, startNode(first, {}))).toThrow(/held out now.*Nothing was changed: restore/u);
+  expect(() => restartWith(later, startNode(first, {}))).toThrow(/held out now.*Nothing was changed.*restore/u);
 });
 
 test('a training of 0.5.0 goes on, shows no split, and must keep the one that it goes on with', () => {
-  const earlier = { format: 1, model, marks: { 'orrery.encoding': '{}' }, periods: [] } as StoredProvenance;
+  const earlier = { format: 1, model, marks: { 'orrery.encoding': encoding }, periods: [] } as StoredProvenance;
   expect(restartWith([1, 1], earlier).marks).not.toHaveProperty(['orrery.split']);
   expect(() => restartWith([1, 2], earlier)).toThrow('held out now');
 });
 
-test('weights without a recorded provenance show no split', () => {
-  expect(startNode(1, withWeights).marks).not.toHaveProperty(['orrery.split']);
+test('weights without a recorded provenance go on only with test data', () => {
+  expect(() => startNode(1, withWeights)).toThrow(/do not show which rows.*testData/u);
+  expect(startNode(null, withWeights).marks).not.toHaveProperty(['orrery.split']);
+});
+
+test('raw arrays of 0.5.0 go on if they bring their own test set, and not if Orrery draws one', () => {
+  const raw = JSON.stringify({ ...JSON.parse(encoding), features: null });
+  const stored = { format: 1, model, marks: { 'orrery.encoding': raw }, periods: [] };
+  const blobs = new BlobStore(sha256Node);
+  const restart = (split: ValueMap) => {
+    const section = { model, modelProvenance: { encoding: raw, ...split } };
+    return openLearner({ role: 'swarm-peer', section, records: withWeights, stored, blobs, shared: blobs });
+  };
+  expect(restart({ isTestFound: true })).toBeTypeOf('object');
+  expect(restart({ splitMark: 1 })).toMatch(/do not show which rows.*testData/u);
 });
 
 test('a node without weights takes the split of its scenario', () => {
