@@ -114,6 +114,7 @@ function provenanceOf(
     ...(found.rowMarks && { rowMarks: found.rowMarks }),
     ...(splitMark !== undefined && { splitMark }),
     ...(found.isSplitDrawn === false && encoding && raw.testData === undefined && { isTestFound: true }),
+    ...(found.isTestInFlatFolder && { isTestInFlatFolder: true }),
     ...(encoding && misfit === undefined && encodingIn(metadata) && { hasScalingOfStart: true }),
     ...(found.classNames && { classNames: found.classNames }),
     ...(misfit !== undefined && { misfit }),
@@ -172,6 +173,7 @@ export interface LoadedParts extends DatasetSplit {
   readonly rowMarks?: RowMarks;
   /** Whether Orrery has drawn the test set from a user's own data. */
   readonly isSplitDrawn?: boolean;
+  readonly isTestInFlatFolder?: boolean | undefined;
   /** Set only for the data of a trainer, which have no encoding. */
   readonly classNames?: readonly string[];
   /** Sentences on what differs from the data of the earlier model. */
@@ -265,6 +267,7 @@ export function loadTrainAndTest(
       ...fitted,
       rowMarks: markRows(samples, raw.seed),
       isSplitDrawn: samples.firstTested === undefined,
+      isTestInFlatFolder: samples.isTestInFlatFolder,
       identifying: samples.identifying,
       ...(askingConsent && { askingConsent }),
       consentsChangeOn,

@@ -62,6 +62,8 @@ export type SectionProvenance = {
   readonly splitMark?: number;
   /** Whether Orrery has found the test set among the data, as it finds a folder's test.csv. */
   readonly isTestFound?: boolean;
+  /** Whether it was found in a folder that holds files directly. Up to 0.5.0, all files of such a folder were trained on. */
+  readonly isTestInFlatFolder?: boolean;
   /** Whether `encoding` has the scaling of the first weights, so that its means are not those of the data. */
   readonly hasScalingOfStart?: boolean;
   /** The names that a trainer has for the classes of its own data set. */

@@ -73,7 +73,7 @@ function describeNewStart({ role, section }: NodeAtStart): string {
 }
 
 const refusal = (node: NodeAtStart, difference: string): string =>
-  `${difference}. Nothing was changed. If you have edited the scenario or its data, restore them. Otherwise, ${describeNewStart(node)}`;
+  `${difference}. Nothing was changed: undo any accidental edit of the scenario or its data, or ${describeNewStart(node)}`;
 
 function refuseForbiddenFeature(
   node: NodeAtStart,

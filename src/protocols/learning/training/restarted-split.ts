@@ -7,6 +7,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { isBlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { compareFittedRows, parseEncoding, type RowComparison } from '../../../ml/data/encoding.ts';
+import { isHeldByTrainer } from '../../../ml/data/trainer-dataset.ts';
 import { asTrainedSection, provenanceMetadataKeys } from './provenance.ts';
 import type { LearnedSplit, StoredProvenance } from './stored-provenance.ts';
 
@@ -14,7 +15,8 @@ const harm = 'so its model may have learned rows that are held out now, and woul
 const otherRows = `its training began with other rows or another split of them, ${harm}`;
 const unknownRows =
   'its records do not show which rows its model has learned, as when Orrery 0.5.0 or earlier began the training, so the model might get too high a score';
-const testDataAdvice = 'It goes on if testData names rows that the model has never seen';
+const testDataAdvice = 'The training goes on if testData names rows that the model has never seen';
+const learnedTestFile = "Do not name the test file in the data set's folder, because 0.5.0 trained on it too";
 const splitByRows = `Orrery 0.5.0 or earlier began its training, and did not keep a person's rows together, ${harm}`;
 
 /** Undefined for a built-in data set, which has one split, and for sites and enrolled rows, which are no part of one. */
@@ -37,11 +39,16 @@ export function whyOtherSplit(continued: ValueMap, earlierSplit: LearnedSplit | 
  */
 export function whyOtherUnnamedSplit(node: NodeAtStart, stored: StoredProvenance | undefined): string | undefined {
   const { section, shared } = node;
-  const { encoding, splitMark, isTestFound = false } = asTrainedSection(section).modelProvenance ?? {};
+  const {
+    splitMark,
+    isTestFound = false,
+    isTestInFlatFolder = false,
+  } = asTrainedSection(section).modelProvenance ?? {};
   const isDrawn = splitMark !== undefined;
   // A found test set is checked too, because those versions trained on a folder's test.csv.
   if (findLearnedSplit(section) === undefined || !(isDrawn || isTestFound)) return undefined;
-  const hasLearnedBuiltInData = stored?.marks[provenanceMetadataKeys.dataset] !== undefined;
+  const dataset = stored?.marks[provenanceMetadataKeys.dataset];
+  const hasLearnedBuiltInData = dataset !== undefined && !isHeldByTrainer({ dataset });
   if (hasLearnedBuiltInData) return undefined;
 
   const { train = null } = section;
@@ -51,17 +58,18 @@ export function whyOtherUnnamedSplit(node: NodeAtStart, stored: StoredProvenance
   }
 
   const rows = compareTrainingRows(section, stored);
-  // The test set of arrays or images is the user's own choice, which those versions followed too.
-  const isTestGiven = isTestFound && parseEncoding(encoding)?.columns === null;
+  // An inner folder test/ or an array x_test is the user's own test set, which those versions held out too.
+  const isTestGiven = isTestFound && !isTestInFlatFolder;
   if (rows === 'same' || (rows === 'unknown' && isTestGiven)) return undefined;
-  return `${rows === 'other' ? otherRows : unknownRows}. ${testDataAdvice}`;
+  const advice = isTestInFlatFolder ? `${testDataAdvice}. ${learnedTestFile}` : testDataAdvice;
+  return `${rows === 'other' ? otherRows : unknownRows}. ${advice}`;
 }
 
 function compareTrainingRows(section: ValueMap, stored: StoredProvenance | undefined): RowComparison {
   const { encoding, hasScalingOfStart = false } = asTrainedSection(section).modelProvenance ?? {};
   const [own, earlier] = [encoding, stored?.marks[provenanceMetadataKeys.encoding]].map(parseEncoding);
   // The scaling was then recorded after the first rounds, which may have had other rows.
-  const hasUnrecordedRounds = stored?.periods.some(({ terms }) => terms === null) === true;
+  const hasUnrecordedRounds = stored?.periods[0]?.terms === null;
   if (own === undefined || earlier === undefined || hasScalingOfStart || hasUnrecordedRounds) return 'unknown';
   return compareFittedRows(own, earlier);
 }

@@ -268,7 +268,7 @@ test('the same holds for the records of 0.5.0, which name no split and kept no p
   expect(await restartOn(publicTable, { seed: 2 })).toMatch(/other rows or another split/u);
   const ofPersons = [`${header},patient_id`, ...rows.map((row, at) => `${row},p${at >> 1}`)].join('\n');
   expect(await restartOn(ofPersons)).toMatch(/a person's rows together.*held out now/u);
-  expect(await restartOn(publicTable, { dataset: 'csv:parts/' })).toMatch(/other rows or another split.*testData/u);
+  expect(await restartOn(publicTable, { dataset: 'csv:parts/' })).toMatch(/other rows.*testData.*trained on it too/u);
 
   expect(await restartOn(ofPersons, withTestData)).toBeTypeOf('object');
   expect(await restartOn(ofPersons, { person: 'off', ignore: ['patient_id'] })).toBeTypeOf('object');
@@ -287,6 +287,10 @@ test.for([
   for (const table of [otherTables.shuffled, publicTable]) expect(await restartOn(table)).toMatch(cannotTell);
   expect(await restartOn(publicTable, { dataset: 'csv:parts/' })).toMatch(cannotTell);
   expect(await restartOn(publicTable, withTestData)).toBeTypeOf('object');
+
+  project.write('nested/train/rows.csv', [header, ...rows.slice(4)].join('\n'));
+  project.write('nested/test/rows.csv', [header, ...rows.slice(0, 4)].join('\n'));
+  expect(await restartOn(publicTable, { dataset: 'csv:nested/' })).toBeTypeOf('object');
 });
 
 test('records go on only with testData if their first rounds had no means, or none that can be compared', async () => {
@@ -299,6 +303,7 @@ test('records go on only with testData if their first rounds had no means, or no
     undefined,
     { ...unnamed, periods: [{ terms: null, since: '' }, ...unnamed.periods] },
     { ...unnamed, marks },
+    { ...unnamed, marks: { ...marks, 'orrery.dataset': 'trainer' } },
     { ...unnamed, marks: ofConstants },
   ];
 

@@ -44,7 +44,7 @@ test.each<[string, number | null, (number | null)[]]>([
   ['a split in place of test data', null, [1]],
   ['test data, and then the first split', 1, [null, 1]],
 ])('a restart with %s is refused', (_, first, later) => {
-  expect(() => restartWith(later, startNode(first, {}))).toThrow(/held out now.*Nothing was changed.*restore/u);
+  expect(() => restartWith(later, startNode(first, {}))).toThrow(/held out now.*Nothing was changed: undo/u);
 });
 
 test('a training of 0.5.0 goes on, shows no split, and must keep the one that it goes on with', () => {
@@ -58,7 +58,7 @@ test('weights without a recorded provenance go on only with test data', () => {
   expect(startNode(null, withWeights).marks).not.toHaveProperty(['orrery.split']);
 });
 
-test('raw arrays of 0.5.0 go on if they bring their own test set, and not if Orrery draws one', () => {
+test('raw arrays of 0.5.0 go on only with a test set that 0.5.0 held out too', () => {
   const raw = JSON.stringify({ ...JSON.parse(encoding), features: null });
   const stored = { format: 1, model, marks: { 'orrery.encoding': raw }, periods: [] };
   const blobs = new BlobStore(sha256Node);
@@ -67,6 +67,7 @@ test('raw arrays of 0.5.0 go on if they bring their own test set, and not if Orr
     return openLearner({ role: 'swarm-peer', section, records: withWeights, stored, blobs, shared: blobs });
   };
   expect(restart({ isTestFound: true })).toBeTypeOf('object');
+  expect(restart({ isTestFound: true, isTestInFlatFolder: true })).toMatch(/do not show which rows.*testData/u);
   expect(restart({ splitMark: 1 })).toMatch(/do not show which rows.*testData/u);
 });
 
