@@ -14,8 +14,9 @@ import type { LearnedSplit, StoredProvenance } from './stored-provenance.ts';
 const harm = 'so its model may have learned rows that are held out now, and would get too high a score';
 const otherRows = `its training began with other rows or another split of them, ${harm}`;
 const unknownRows =
-  'its records do not show which rows its model has learned, as when Orrery 0.5.0 or earlier began the training, so the model might get too high a score';
-const testDataAdvice = 'The training goes on if testData names rows that the model has never seen';
+  'its records do not show which rows its model has learned, so the model might get too high a score. Orrery 0.5.0 and earlier recorded nothing to compare for raw features, texts or a model under start';
+const testDataAdvice =
+  'The training goes on if the scenario of every node has testData, with rows that the model has never seen';
 const learnedTestFile = "Do not name the test file in the data set's folder, because 0.5.0 trained on it too";
 const splitByRows = `Orrery 0.5.0 or earlier began its training, and did not keep a person's rows together, ${harm}`;
 

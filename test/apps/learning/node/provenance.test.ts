@@ -76,7 +76,8 @@ class Deployment extends PrivateProject {
 
   /** The artifact under a scenario with these settings, or why there is none. */
   async artifact(training: object = {}): Promise<unknown> {
-    this.write('edited.yaml', scenario(training));
+    // A deployed scenario needs no `expect`.
+    this.write('edited.yaml', JSON.stringify({ ...JSON.parse(scenario(training)), expect: undefined }));
     rmSync(this.path('model.safetensors'), { force: true });
     await this.output(`privacy model edited.yaml ${aggregator}`);
     const { exitCode, stdout, stderr } = await this.orrery('privacy artifact edited.yaml --model model.safetensors');

@@ -53,7 +53,7 @@ export async function model(
   flags: ModelFlags,
   surroundings: Surroundings,
 ): Promise<number> {
-  const { file, scenario, way, options } = await loadTraining(name, flags.set, 'planned', surroundings);
+  const { file, scenario, way, options } = await loadTraining(name, flags.set, 'stored', surroundings);
   requireAggregators(file, way);
   const [folder = given, ...others] = memberFoldersIn(given, ['aggregator']);
   if (others.length > 0) throw new CommandRefused(`${given} has several aggregators: name one, such as ${folder}`);

@@ -50,16 +50,20 @@ export function requireAggregators(file: string, { key, role }: TrainingWay): vo
   throw new CommandRefused(`the nodes of ${key} in ${file} write their results themselves: ${remedy}`);
 }
 
-/** With `deployed` it also refuses what `orrery node` would. Throws `CommandRefused`. */
+/**
+ * With `deployed` it also refuses what `orrery node` would. `stored` is for a training of which only the records are
+ * read. Nodes apply no `expect`, so both take a scenario without one. Throws `CommandRefused`.
+ */
 export async function loadTraining(
   argument: string,
   overrides: readonly string[],
-  use: 'planned' | 'deployed',
+  use: 'planned' | 'deployed' | 'stored',
   { terminal, engine }: Surroundings,
 ): Promise<LoadedTraining> {
   const file = await scenarioFile(argument);
   const { systems } = await engine();
-  const loaded = await loadScenario({ file, overrides, systems, underWay: use === 'deployed' ? {} : undefined });
+  const underWay = use === 'deployed' ? {} : undefined;
+  const loaded = await loadScenario({ file, overrides, systems, underWay, isUnjudged: use !== 'planned' });
   if (loaded.kind === 'refused') throw refused(loaded.problems);
   const { scenario, registry, place } = loaded;
   const way = findWay(scenario, registry);
