@@ -66,10 +66,8 @@ function readSamples(format: OwnFormat, sources: readonly Source[], options: Own
     );
   }
   const { files, notes } = filesOf(sources, entries, options);
-  const isTestInFlatFolder =
-    sources.length === 1 && files.some(({ isTest }) => isTest) && entries[0]!.some(({ name }) => !name.includes('/'));
-  const read = samplesIn(format, path, files, options, input);
-  const samples = isTestInFlatFolder ? { ...read, isTestInFlatFolder } : read;
+  const hasFoundTestFiles = sources.length === 1 && files.some(({ isTest }) => isTest);
+  const samples = { ...samplesIn(format, path, files, options, input), hasFoundTestFiles };
   return options.hasToldRoles === true ? samples : { ...samples, notes: [...notes, ...samples.notes] };
 }
 

@@ -10,13 +10,18 @@ import { adviseOnScore, hasOtherSplit, whyUnscored } from '../../../protocols/le
 
 type Sections = Readonly<Record<string, ValueMap>>;
 
+/** The records of such a training cannot show that its rows are the same (training/restarted-split.ts). */
+const earlierTrainingAdvice = 'A training that Orrery 0.5.0 or earlier began goes on only with testData.';
+
 /** Throws `SectionRefused` for such prepared `sections`. A site goes by its own record instead. */
 export function refuseWithheldScore(sections: Sections): void {
   const found = Object.entries(sections).find(([, section]) => hasOtherSplit(section) && !('sites' in section));
   if (found === undefined) return;
 
   const [key, section] = found;
-  const advice = adviseOnScore(asTrainedSection(section).modelProvenance);
+  const { modelProvenance } = asTrainedSection(section);
+  const isNewAdvised = modelProvenance?.isSplitUnknown === true;
+  const advice = [adviseOnScore(modelProvenance), ...(isNewAdvised ? [earlierTrainingAdvice] : [])].join(' ');
   const message = `deployed nodes would state a held-out score that may be too high, because ${whyUnscored}. ${advice}`;
   throw new SectionRefused(message, [key, 'resumed' in section ? 'resume' : 'start']);
 }

@@ -75,7 +75,8 @@ export function prepareData(
   refuseDividedPersons(raw, train, workers);
   const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
   const unit = chooseSamplesUnit(train.labels.length, workers, input);
-  const splitMark = fitted.isSplitDrawn === true ? markSplit(parts.train, parts.test) : undefined;
+  const isSplitChosen = fitted.isSplitDrawn === true || fitted.hasFoundTestFiles === true;
+  const splitMark = isSplitChosen ? markSplit(parts.train, parts.test) : undefined;
   return { options: { partition, ...parts, ...unit, ...provenanceOf({ ...fitted, splitMark }, raw, input) }, train };
 }
 
@@ -109,12 +110,12 @@ function provenanceOf(
   const hasOtherSplit = found.hasOtherSplit === true || isSplitUnknown;
   const startsWithoutSplit = hasOtherSplit && !(provenanceMetadataKeys.split in metadata);
   const startsOnSameRows = isOfSameTable || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
+  const isTestFound = found.isSplitDrawn === false && encoding !== undefined && raw.testData === undefined;
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(found.rowMarks && { rowMarks: found.rowMarks }),
     ...(splitMark !== undefined && { splitMark }),
-    ...(found.isSplitDrawn === false && encoding && raw.testData === undefined && { isTestFound: true }),
-    ...(found.isTestInFlatFolder && { isTestInFlatFolder: true }),
+    ...(isTestFound && { foundTest: found.hasFoundTestFiles ? ('files' as const) : ('part' as const) }),
     ...(encoding && misfit === undefined && encodingIn(metadata) && { hasScalingOfStart: true }),
     ...(found.classNames && { classNames: found.classNames }),
     ...(misfit !== undefined && { misfit }),
@@ -173,7 +174,7 @@ export interface LoadedParts extends DatasetSplit {
   readonly rowMarks?: RowMarks;
   /** Whether Orrery has drawn the test set from a user's own data. */
   readonly isSplitDrawn?: boolean;
-  readonly isTestInFlatFolder?: boolean | undefined;
+  readonly hasFoundTestFiles?: boolean | undefined;
   /** Set only for the data of a trainer, which have no encoding. */
   readonly classNames?: readonly string[];
   /** Sentences on what differs from the data of the earlier model. */
@@ -267,7 +268,7 @@ export function loadTrainAndTest(
       ...fitted,
       rowMarks: markRows(samples, raw.seed),
       isSplitDrawn: samples.firstTested === undefined,
-      isTestInFlatFolder: samples.isTestInFlatFolder,
+      hasFoundTestFiles: samples.hasFoundTestFiles,
       identifying: samples.identifying,
       ...(askingConsent && { askingConsent }),
       consentsChangeOn,

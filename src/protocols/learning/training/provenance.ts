@@ -58,12 +58,13 @@ export const deployedMetadataKeys = {
 export type SectionProvenance = {
   readonly encoding?: string;
   readonly rowMarks?: RowMarks;
-  /** Names the data and their split, if Orrery has drawn that. */
+  /** Names the data and their split, if Orrery has drawn that or has found test `files`. */
   readonly splitMark?: number;
-  /** Whether Orrery has found the test set among the data, as it finds a folder's test.csv. */
-  readonly isTestFound?: boolean;
-  /** Whether it was found in a folder that holds files directly. Up to 0.5.0, all files of such a folder were trained on. */
-  readonly isTestInFlatFolder?: boolean;
+  /**
+   * Set if Orrery has found the test set among the data. With `testData` or `partition: files`, it trains on such
+   * `files`, for example on a folder's test.csv. It never trains on a `part`, such as an array x_test or test images.
+   */
+  readonly foundTest?: 'files' | 'part';
   /** Whether `encoding` has the scaling of the first weights, so that its means are not those of the data. */
   readonly hasScalingOfStart?: boolean;
   /** The names that a trainer has for the classes of its own data set. */

@@ -24,7 +24,7 @@ import { describePersonFeature } from './data-persons.ts';
 import { TrainingProvenance } from './node-provenance.ts';
 import type { TrainingConfig } from './options.ts';
 import { buildMetadata, provenanceMetadataKeys, asTrainedSection } from './provenance.ts';
-import { findLearnedSplit, whyOtherSplit, whyOtherUnnamedSplit } from './restarted-split.ts';
+import { findLearnedSplit, undoEdit, whyOtherSplit, whyOtherUnnamedSplit } from './restarted-split.ts';
 import { isTrainingRole, type SiteOptions } from './site-options.ts';
 import { markSplit } from './start-split.ts';
 import {
@@ -69,11 +69,12 @@ function describeNewStart({ role, section }: NodeAtStart): string {
   const isLearner = isTrainingRole(role) || (section['learners'] as ValueMap | undefined)?.['role'] === role;
   const mayHaveBudget = role === 'worker' || (isLearner && guardsRows(section));
   const remedy = mayHaveBudget ? 'run `orrery privacy reset` on it' : 'move its records.sqlite and journal away';
-  return `${remedy} to begin a new training`;
+  const saving = role === 'aggregator' ? 'save its model with `orrery privacy model` and ' : '';
+  return `${saving}${remedy} to begin a new training`;
 }
 
-const refusal = (node: NodeAtStart, difference: string): string =>
-  `${difference}. Nothing was changed: undo any accidental edit of the scenario or its data, or ${describeNewStart(node)}`;
+const refusal = (node: NodeAtStart, cause: string, remedies: readonly string[] = [undoEdit]): string =>
+  `${cause}. Nothing was changed: ${[...remedies, describeNewStart(node)].join('; or ')}`;
 
 function refuseForbiddenFeature(
   node: NodeAtStart,
@@ -277,7 +278,7 @@ function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<Ope
   const otherSplit = isSplitUnnamed
     ? whyOtherUnnamedSplit(node, stored)
     : whyOtherSplit(section, earlierProvenance?.split);
-  if (otherSplit !== undefined) return refusal(node, otherSplit);
+  if (otherSplit !== undefined) return refusal(node, otherSplit.cause, otherSplit.remedies);
   const learnedSplit = usesOwnData ? findLearnedSplit(section) : undefined;
   const split = learnedSplit === undefined ? earlierProvenance?.split : learnedSplit;
 

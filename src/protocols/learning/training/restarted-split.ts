@@ -15,10 +15,18 @@ const harm = 'so its model may have learned rows that are held out now, and woul
 const otherRows = `its training began with other rows or another split of them, ${harm}`;
 const unknownRows =
   'its records do not show which rows its model has learned, so the model might get too high a score. Orrery 0.5.0 and earlier recorded nothing to compare for raw features, texts or a model under start';
-const testDataAdvice =
-  'The training goes on if the scenario of every node has testData, with rows that the model has never seen';
-const learnedTestFile = "Do not name the test file in the data set's folder, because 0.5.0 trained on it too";
 const splitByRows = `Orrery 0.5.0 or earlier began its training, and did not keep a person's rows together, ${harm}`;
+
+const giveTestData = 'give the scenario of every node testData, with rows that the model has never seen';
+const learnedTestFile = "and not a file that lies directly in the data set's folder, because 0.5.0 trained on those";
+
+export const undoEdit = 'undo any accidental edit of the scenario or its data';
+
+/** Why a node must not go on with its training, and the ways in which it can. */
+export interface Obstacle {
+  readonly cause: string;
+  readonly remedies: readonly string[];
+}
 
 /** Undefined for a built-in data set, which has one split, and for sites and enrolled rows, which are no part of one. */
 export function findLearnedSplit(section: ValueMap): LearnedSplit | undefined {
@@ -28,42 +36,37 @@ export function findLearnedSplit(section: ValueMap): LearnedSplit | undefined {
 }
 
 /** Why a node must not go on with the split of `continued`, which is its section in the stored model's encoding. */
-export function whyOtherSplit(continued: ValueMap, earlierSplit: LearnedSplit | undefined): string | undefined {
+export function whyOtherSplit(continued: ValueMap, earlierSplit: LearnedSplit | undefined): Obstacle | undefined {
   const { splitMark } = asTrainedSection(continued).modelProvenance ?? {};
   const isOther = splitMark !== undefined && earlierSplit !== undefined && splitMark !== earlierSplit;
-  return isOther ? otherRows : undefined;
+  return isOther ? { cause: otherRows, remedies: [undoEdit, giveTestData] } : undefined;
 }
 
 /**
  * The same for the records of 0.5.0 and earlier, which name no split. Their training goes on only if their scaling shows
  * that the training rows are the same. `stored` is undefined for the oldest records, which hold only the model.
  */
-export function whyOtherUnnamedSplit(node: NodeAtStart, stored: StoredProvenance | undefined): string | undefined {
+export function whyOtherUnnamedSplit(node: NodeAtStart, stored: StoredProvenance | undefined): Obstacle | undefined {
   const { section, shared } = node;
-  const {
-    splitMark,
-    isTestFound = false,
-    isTestInFlatFolder = false,
-  } = asTrainedSection(section).modelProvenance ?? {};
-  const isDrawn = splitMark !== undefined;
-  // A found test set is checked too, because those versions trained on a folder's test.csv.
-  if (findLearnedSplit(section) === undefined || !(isDrawn || isTestFound)) return undefined;
+  const { splitMark, foundTest } = asTrainedSection(section).modelProvenance ?? {};
+  const hasTestData = splitMark === undefined && foundTest === undefined;
+  if (findLearnedSplit(section) === undefined || hasTestData) return undefined;
   const dataset = stored?.marks[provenanceMetadataKeys.dataset];
   const hasLearnedBuiltInData = dataset !== undefined && !isHeldByTrainer({ dataset });
   if (hasLearnedBuiltInData) return undefined;
 
   const { train = null } = section;
-  const bytes = isDrawn && isBlobRef(train) ? shared.find(train) : undefined;
+  const bytes = foundTest === undefined && isBlobRef(train) ? shared.find(train) : undefined;
   if (bytes !== undefined && decodeDataset(bytes, 'training set').persons !== undefined) {
-    return `${splitByRows}. ${testDataAdvice}`;
+    return { cause: splitByRows, remedies: [giveTestData] };
   }
 
   const rows = compareTrainingRows(section, stored);
-  // An inner folder test/ or an array x_test is the user's own test set, which those versions held out too.
-  const isTestGiven = isTestFound && !isTestInFlatFolder;
-  if (rows === 'same' || (rows === 'unknown' && isTestGiven)) return undefined;
-  const advice = isTestInFlatFolder ? `${testDataAdvice}. ${learnedTestFile}` : testDataAdvice;
-  return `${rows === 'other' ? otherRows : unknownRows}. ${advice}`;
+  if (rows === 'same' || (rows === 'unknown' && foundTest === 'part')) return undefined;
+  const remedy = foundTest === 'files' ? `${giveTestData}, ${learnedTestFile}` : giveTestData;
+  return rows === 'other'
+    ? { cause: otherRows, remedies: [undoEdit, remedy] }
+    : { cause: unknownRows, remedies: [remedy] };
 }
 
 function compareTrainingRows(section: ValueMap, stored: StoredProvenance | undefined): RowComparison {

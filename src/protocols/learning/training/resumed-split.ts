@@ -70,9 +70,11 @@ export function mayScoreTrainedRows(
 ): boolean {
   const heldOut = listHeldOut(section).filter(([, part]) => part !== null);
   if (heldOut.length === 0) return false;
+  const { splitMark, foundTest, startsOnSameRows = false } = section.modelProvenance ?? {};
   if (earlier === undefined) {
-    // The model's file shows whether a table's training rows are the same. Nothing shows that for sites.
+    // The means in the model's file show whether the training rows are the same. Nothing shows that for sites.
     if (section.train === null || hasOtherTable(section.modelProvenance)) return true;
+    if (splitMark !== undefined && !startsOnSameRows) return true;
     // Those versions split a table by rows, also where a person had several.
     return decodeDataset(read(section.train.blob)!, 'training set').persons !== undefined;
   }
@@ -82,6 +84,9 @@ export function mayScoreTrainedRows(
     ([name, part]) => name in earlier.heldOut && earlier.heldOut[name] !== digestOf(encode(part)),
   );
   if (!hasChanged || section.test === null) return hasChanged;
+  // The earlier run may have trained on a test file that is so small that the digests have none of its rows.
+  if (foundTest === 'files') return true;
+
   const test = decodeDataset(read(section.test.blob)!, 'test set');
   const trainedRows = new Set(earlier.trainedRows);
   return digestRows(test, test.labels.keys()).some((digest) => trainedRows.has(digest));

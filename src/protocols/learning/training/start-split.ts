@@ -28,7 +28,7 @@ function hasLearnedOwnData(metadata: Metadata): boolean {
 
 /**
  * Whether the model of `start` may have learned rows that this training holds out. `splitMark` names the data and the
- * split that Orrery has drawn of them. It is undefined if the user gives the test data.
+ * split that Orrery has chosen. It is undefined for `testData`, and for test data that Orrery never trains on.
  */
 export function mayHaveLearnedHeldOut(
   raw: RawStartOptions,

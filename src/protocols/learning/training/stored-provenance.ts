@@ -29,7 +29,7 @@ export const TermsPeriod = Schema.Struct({
   since: Schema.String.check(Schema.isMaxLength(64)),
 });
 
-/** The mark (start-split.ts) of the data set that a model learns from. Null if the user gives the test data. */
+/** The mark (start-split.ts) of the data set that a model learns from. Null if it has none, as with `testData`. */
 export const LearnedSplit = Schema.NullOr(Schema.Int);
 
 export const StoredProvenance = Schema.Struct({

@@ -237,6 +237,21 @@ test('an aggregator does not continue on other rows or another split, but on reo
   await project.train({ ...dealt, rounds: 2 });
 });
 
+test("an aggregator does not score a folder's test file that it has trained on under testData", async () => {
+  const project = await deployed();
+  project.write('parts/train.csv', [header, ...rows.slice(8)].join('\n'));
+  project.write('parts/test.csv', [header, ...rows.slice(4, 8)].join('\n'));
+  project.write('other.csv', [header, ...rows.slice(0, 4)].join('\n'));
+  const found = { ...dealt, dataset: 'csv:parts/' };
+  await project.train(found);
+  await project.train({ ...found, rounds: 2 });
+  await project.train({ ...found, rounds: 3, testData: 'other.csv' });
+
+  project.log = '';
+  const { ended } = await project.start('aggregator-00', { ...found, rounds: 4 });
+  await expect(Promise.race([ended, project.logged(/listening on/u)])).rejects.toThrow('held out now');
+});
+
 /** Trains, and then restarts the aggregator on records that name no split, as those of 0.5.0. */
 async function trainWithoutSplit(project: Deployment, training: object) {
   await project.train(training);
@@ -259,7 +274,7 @@ async function trainWithoutSplit(project: Deployment, training: object) {
 }
 
 const withTestData = { dataset: 'csv:parts/train.csv', testData: 'parts/test.csv' };
-const cannotTell = /its records do not show which rows its model has learned.*testData/u;
+const cannotTell = /its records do not show which rows its model has learned.*changed: give.*testData.*privacy model/u;
 
 test('the same holds for the records of 0.5.0, which name no split and kept no persons together', async () => {
   const { restartOn } = await trainWithoutSplit(await deployed(), dealt);
@@ -269,7 +284,9 @@ test('the same holds for the records of 0.5.0, which name no split and kept no p
   expect(await restartOn(publicTable, { seed: 2 })).toMatch(/other rows or another split/u);
   const ofPersons = [`${header},patient_id`, ...rows.map((row, at) => `${row},p${at >> 1}`)].join('\n');
   expect(await restartOn(ofPersons)).toMatch(/a person's rows together.*held out now/u);
-  expect(await restartOn(publicTable, { dataset: 'csv:parts/' })).toMatch(/other rows.*testData.*trained on it too/u);
+  expect(await restartOn(publicTable, { dataset: 'csv:parts/' })).toMatch(
+    /other rows.*undo.*testData.*trained on those/u,
+  );
 
   expect(await restartOn(ofPersons, withTestData)).toBeTypeOf('object');
   expect(await restartOn(ofPersons, { person: 'off', ignore: ['patient_id'] })).toBeTypeOf('object');
@@ -291,7 +308,8 @@ test.for([
 
   project.write('nested/train/rows.csv', [header, ...rows.slice(4)].join('\n'));
   project.write('nested/test/rows.csv', [header, ...rows.slice(0, 4)].join('\n'));
-  expect(await restartOn(publicTable, { dataset: 'csv:nested/' })).toBeTypeOf('object');
+  expect(await restartOn(publicTable, { dataset: 'csv:nested/' })).toMatch(cannotTell);
+  expect(await restartOn(publicTable, { dataset: 'csv:nested/', testData: 'nested/test/' })).toBeTypeOf('object');
 });
 
 test('records go on only with testData if their first rounds had no means, or none that can be compared', async () => {

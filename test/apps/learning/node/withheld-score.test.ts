@@ -57,7 +57,12 @@ test('a node refuses it, also with the mark of 0.5.0, unless the rows are new', 
 
   for (const mark of [{}, { edition: 1 }, { edition: 7 }]) {
     expect(await load({ ...mark, training: continued })).toMatchObject({
-      problems: [{ path: 'training.start', message: expect.stringMatching(/testData.*heldOutIsNew/u) }],
+      problems: [
+        {
+          path: 'training.start',
+          message: expect.stringMatching(/testData.*heldOutIsNew.*0\.5\.0.*only with testData/u),
+        },
+      ],
     });
     expect(await load({ ...mark, training: { ...continued, heldOutIsNew: true } })).toMatchObject({ kind: 'loaded' });
   }
