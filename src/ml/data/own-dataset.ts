@@ -66,8 +66,7 @@ function readSamples(format: OwnFormat, sources: readonly Source[], options: Own
     );
   }
   const { files, notes } = filesOf(sources, entries, options);
-  const hasFoundTestFiles = sources.length === 1 && files.some(({ isTest }) => isTest);
-  const samples = { ...samplesIn(format, path, files, options, input), hasFoundTestFiles };
+  const samples = samplesIn(format, path, files, options, input);
   return options.hasToldRoles === true ? samples : { ...samples, notes: [...notes, ...samples.notes] };
 }
 

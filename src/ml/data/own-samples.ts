@@ -76,8 +76,6 @@ export interface OwnSamples extends LabelledTable {
   readonly readTargets: LabelledTable['readRow'] | undefined;
   /** The first row of the test data, which come last; undefined where none are given. */
   readonly firstTested: number | undefined;
-  /** Whether Orrery has taken files of the data set's folder as test data because of their names, such as test.csv. */
-  readonly hasFoundTestFiles?: boolean;
   /** How a message asks for test data, if not with "give training.testData". */
   readonly testDataRemedy?: string;
   /** The client of each row before `firstTested`; undefined where the data name none. */

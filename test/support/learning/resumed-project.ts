@@ -1,6 +1,8 @@
 /** A project whose training is run in parts. */
 import { readFileSync } from 'node:fs';
 import { concatBytes } from '../../../src/kernel/encoding/bytes.ts';
+import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
+import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
 import { encodeCheckpointFile, parseCheckpointFile } from '../../../src/protocols/learning/training/checkpoint-file.ts';
 import type { Ended } from '../../end-to-end/orrery-process.ts';
 import { PrivateProject } from './private-project.ts';
@@ -52,6 +54,9 @@ export class ResumedProject extends PrivateProject {
     if (typeof read === 'string') throw new Error(read);
     const { paid: _paid, split: _split, ...checkpoint } = read.checkpoint;
     const named = (name: string): Uint8Array | undefined => read.blobs.find((blob) => blob.name === name)?.bytes;
-    this.write(`${folder}/checkpoint`, concatBytes(...encodeCheckpointFile(checkpoint, read.modelFile, named)!));
+    const { tensors, metadata } = readSafetensors(new Uint8Array(read.modelFile));
+    const { 'orrery.split': _mark, 'orrery.rows': _rows, ...unmarked } = metadata;
+    const modelFile = writeSafetensors(tensors, { ...unmarked, 'orrery.version': '0.5.0' });
+    this.write(`${folder}/checkpoint`, concatBytes(...encodeCheckpointFile(checkpoint, modelFile, named)!));
   }
 }

@@ -11,7 +11,7 @@ import { adviseOnScore, hasOtherSplit, whyUnscored } from '../../../protocols/le
 type Sections = Readonly<Record<string, ValueMap>>;
 
 /** The records of such a training cannot show that its rows are the same (training/restarted-split.ts). */
-const earlierTrainingAdvice = 'A training that Orrery 0.5.0 or earlier began goes on only with testData.';
+const earlierTrainingAdvice = 'That key does not help if Orrery 0.5.0 or earlier began this training.';
 
 /** Throws `SectionRefused` for such prepared `sections`. A site goes by its own record instead. */
 export function refuseWithheldScore(sections: Sections): void {
@@ -20,9 +20,8 @@ export function refuseWithheldScore(sections: Sections): void {
 
   const [key, section] = found;
   const { modelProvenance } = asTrainedSection(section);
-  const isNewAdvised = modelProvenance?.isSplitUnknown === true;
-  const advice = [adviseOnScore(modelProvenance), ...(isNewAdvised ? [earlierTrainingAdvice] : [])].join(' ');
-  const message = `deployed nodes would state a held-out score that may be too high, because ${whyUnscored}. ${advice}`;
+  const advice = [adviseOnScore(modelProvenance), ...(modelProvenance?.isSplitUnknown ? [earlierTrainingAdvice] : [])];
+  const message = `deployed nodes would state a held-out score that may be too high, because ${whyUnscored}. ${advice.join(' ')}`;
   throw new SectionRefused(message, [key, 'resumed' in section ? 'resume' : 'start']);
 }
 

@@ -34,7 +34,7 @@ import {
 import type { SiteOptions, WithWay } from './site-options.ts';
 import { hasSites } from './site-shape.ts';
 import { dealSites, fittedShape, markSiteSplits, notesOnSites, makeSiteSettings } from './sites.ts';
-import { markSplit, mayHaveLearnedHeldOut } from './start-split.ts';
+import { markSplit, mayHaveLearnedHeldOut, showsSplit } from './start-split.ts';
 import { loadTrainerData } from './trainer-data.ts';
 
 type RawDataOptions = WrittenData & RawStartOptions & { readonly seed: number; readonly model: unknown };
@@ -75,7 +75,8 @@ export function prepareData(
   refuseDividedPersons(raw, train, workers);
   const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
   const unit = chooseSamplesUnit(train.labels.length, workers, input);
-  const isSplitChosen = fitted.isSplitDrawn === true || fitted.hasFoundTestFiles === true;
+  // A found test set is marked too: under `testData` or `partition: files`, a folder's test.csv is trained on.
+  const isSplitChosen = fitted.isSplitDrawn === true || fitted.isTestFound === true;
   const splitMark = isSplitChosen ? markSplit(parts.train, parts.test) : undefined;
   return { options: { partition, ...parts, ...unit, ...provenanceOf({ ...fitted, splitMark }, raw, input) }, train };
 }
@@ -110,12 +111,12 @@ function provenanceOf(
   const hasOtherSplit = found.hasOtherSplit === true || isSplitUnknown;
   const startsWithoutSplit = hasOtherSplit && !(provenanceMetadataKeys.split in metadata);
   const startsOnSameRows = isOfSameTable || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
-  const isTestFound = found.isSplitDrawn === false && encoding !== undefined && raw.testData === undefined;
+  const resumesUnshownSplit = raw.resume !== undefined && !showsSplit(metadata, splitMark, hasSameScaling === true);
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(found.rowMarks && { rowMarks: found.rowMarks }),
     ...(splitMark !== undefined && { splitMark }),
-    ...(isTestFound && { foundTest: found.hasFoundTestFiles ? ('files' as const) : ('part' as const) }),
+    ...(found.isTestFound && { isTestFound: true }),
     ...(encoding && misfit === undefined && encodingIn(metadata) && { hasScalingOfStart: true }),
     ...(found.classNames && { classNames: found.classNames }),
     ...(misfit !== undefined && { misfit }),
@@ -124,6 +125,7 @@ function provenanceOf(
     ...(consentsChangeOn !== undefined && { consentsChangeOn }),
     ...(isPersonal(metadata) && { startsPersonal: true }),
     ...(startsOnSameRows && { startsOnSameRows }),
+    ...(resumesUnshownSplit && { resumesUnshownSplit }),
     ...(hasOtherSplit && { hasOtherSplit }),
     ...(isSplitUnknown && { isSplitUnknown }),
     ...(startsWithoutSplit && { startsWithoutSplit }),
@@ -174,7 +176,7 @@ export interface LoadedParts extends DatasetSplit {
   readonly rowMarks?: RowMarks;
   /** Whether Orrery has drawn the test set from a user's own data. */
   readonly isSplitDrawn?: boolean;
-  readonly hasFoundTestFiles?: boolean | undefined;
+  readonly isTestFound?: boolean;
   /** Set only for the data of a trainer, which have no encoding. */
   readonly classNames?: readonly string[];
   /** Sentences on what differs from the data of the earlier model. */
@@ -268,7 +270,7 @@ export function loadTrainAndTest(
       ...fitted,
       rowMarks: markRows(samples, raw.seed),
       isSplitDrawn: samples.firstTested === undefined,
-      hasFoundTestFiles: samples.hasFoundTestFiles,
+      isTestFound: samples.firstTested !== undefined && raw.testData === undefined,
       identifying: samples.identifying,
       ...(askingConsent && { askingConsent }),
       consentsChangeOn,

@@ -58,13 +58,10 @@ export const deployedMetadataKeys = {
 export type SectionProvenance = {
   readonly encoding?: string;
   readonly rowMarks?: RowMarks;
-  /** Names the data and their split, if Orrery has drawn that or has found test `files`. */
+  /** Names the data and their split, unless the user names the test data (start-split.ts). */
   readonly splitMark?: number;
-  /**
-   * Set if Orrery has found the test set among the data. With `testData` or `partition: files`, it trains on such
-   * `files`, for example on a folder's test.csv. It never trains on a `part`, such as an array x_test or test images.
-   */
-  readonly foundTest?: 'files' | 'part';
+  /** Whether Orrery has found the test set among the data, as it finds a folder's test.csv or an array x_test. */
+  readonly isTestFound?: boolean;
   /** Whether `encoding` has the scaling of the first weights, so that its means are not those of the data. */
   readonly hasScalingOfStart?: boolean;
   /** The names that a trainer has for the classes of its own data set. */
@@ -87,6 +84,8 @@ export type SectionProvenance = {
   readonly bestModel?: BlobRef;
   /** The split of the run that is resumed. */
   readonly earlierSplit?: RecordedSplit;
+  /** Whether the model file of that run fails to show this split. A recorded split counts instead, if there is one. */
+  readonly resumesUnshownSplit?: boolean;
   /** Whether this run may hold out rows from which its first weights have learned. */
   readonly hasOtherSplit?: boolean;
   /** Whether that is only because Orrery cannot tell, so that `heldOutIsNew` decides. */

@@ -17,8 +17,7 @@ const unknownRows =
   'its records do not show which rows its model has learned, so the model might get too high a score. Orrery 0.5.0 and earlier recorded nothing to compare for raw features, texts or a model under start';
 const splitByRows = `Orrery 0.5.0 or earlier began its training, and did not keep a person's rows together, ${harm}`;
 
-const giveTestData = 'give the scenario of every node testData, with rows that the model has never seen';
-const learnedTestFile = "and not a file that lies directly in the data set's folder, because 0.5.0 trained on those";
+const learnedFiles = '(0.5.0 trained on every file that lies directly in the folder of a data set)';
 
 export const undoEdit = 'undo any accidental edit of the scenario or its data';
 
@@ -26,6 +25,14 @@ export const undoEdit = 'undo any accidental edit of the scenario or its data';
 export interface Obstacle {
   readonly cause: string;
   readonly remedies: readonly string[];
+}
+
+function adviseTestData(section: ValueMap): string {
+  const { dataset = '' } = asTrainedSection(section);
+  const change = isHeldByTrainer({ dataset })
+    ? 'the trainer of every node a test_dataset'
+    : 'the scenario of every node testData';
+  return `give ${change}, with rows that the model has never seen`;
 }
 
 /** Undefined for a built-in data set, which has one split, and for sites and enrolled rows, which are no part of one. */
@@ -39,7 +46,7 @@ export function findLearnedSplit(section: ValueMap): LearnedSplit | undefined {
 export function whyOtherSplit(continued: ValueMap, earlierSplit: LearnedSplit | undefined): Obstacle | undefined {
   const { splitMark } = asTrainedSection(continued).modelProvenance ?? {};
   const isOther = splitMark !== undefined && earlierSplit !== undefined && splitMark !== earlierSplit;
-  return isOther ? { cause: otherRows, remedies: [undoEdit, giveTestData] } : undefined;
+  return isOther ? { cause: otherRows, remedies: [undoEdit, adviseTestData(continued)] } : undefined;
 }
 
 /**
@@ -48,22 +55,21 @@ export function whyOtherSplit(continued: ValueMap, earlierSplit: LearnedSplit | 
  */
 export function whyOtherUnnamedSplit(node: NodeAtStart, stored: StoredProvenance | undefined): Obstacle | undefined {
   const { section, shared } = node;
-  const { splitMark, foundTest } = asTrainedSection(section).modelProvenance ?? {};
-  const hasTestData = splitMark === undefined && foundTest === undefined;
-  if (findLearnedSplit(section) === undefined || hasTestData) return undefined;
+  if (typeof findLearnedSplit(section) !== 'number') return undefined;
   const dataset = stored?.marks[provenanceMetadataKeys.dataset];
   const hasLearnedBuiltInData = dataset !== undefined && !isHeldByTrainer({ dataset });
   if (hasLearnedBuiltInData) return undefined;
 
   const { train = null } = section;
-  const bytes = foundTest === undefined && isBlobRef(train) ? shared.find(train) : undefined;
+  const { isTestFound = false } = asTrainedSection(section).modelProvenance ?? {};
+  const bytes = !isTestFound && isBlobRef(train) ? shared.find(train) : undefined;
   if (bytes !== undefined && decodeDataset(bytes, 'training set').persons !== undefined) {
-    return { cause: splitByRows, remedies: [giveTestData] };
+    return { cause: splitByRows, remedies: [adviseTestData(section)] };
   }
 
   const rows = compareTrainingRows(section, stored);
-  if (rows === 'same' || (rows === 'unknown' && foundTest === 'part')) return undefined;
-  const remedy = foundTest === 'files' ? `${giveTestData}, ${learnedTestFile}` : giveTestData;
+  if (rows === 'same') return undefined;
+  const remedy = isTestFound ? `${adviseTestData(section)} ${learnedFiles}` : adviseTestData(section);
   return rows === 'other'
     ? { cause: otherRows, remedies: [undoEdit, remedy] }
     : { cause: unknownRows, remedies: [remedy] };

@@ -8,6 +8,7 @@ import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset, featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
+import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { hasText, unpackTexts } from '../../../ml/data/texts.ts';
 import type { RecordedSplit } from './checkpoint-file.ts';
 import { hasOtherTable, type SectionProvenance } from './provenance.ts';
@@ -62,7 +63,7 @@ export function recordSplit(section: SplitOptions, read: BlobsByName): RecordedS
   };
 }
 
-/** `earlier` is undefined for a run of 0.5.0 or earlier, which did not record its split. */
+/** `earlier` is undefined for a run without a checkpoint, and for one of 0.5.0 or earlier, which recorded no split. */
 export function mayScoreTrainedRows(
   section: SplitOptions,
   earlier: RecordedSplit | undefined,
@@ -70,11 +71,10 @@ export function mayScoreTrainedRows(
 ): boolean {
   const heldOut = listHeldOut(section).filter(([, part]) => part !== null);
   if (heldOut.length === 0) return false;
-  const { splitMark, foundTest, startsOnSameRows = false } = section.modelProvenance ?? {};
+  const { splitMark, resumesUnshownSplit = false } = section.modelProvenance ?? {};
   if (earlier === undefined) {
-    // The means in the model's file show whether the training rows are the same. Nothing shows that for sites.
-    if (section.train === null || hasOtherTable(section.modelProvenance)) return true;
-    if (splitMark !== undefined && !startsOnSameRows) return true;
+    // The model's file may show that the training rows are the same. Nothing shows that for sites.
+    if (section.train === null || resumesUnshownSplit || hasOtherTable(section.modelProvenance)) return true;
     // Those versions split a table by rows, also where a person had several.
     return decodeDataset(read(section.train.blob)!, 'training set').persons !== undefined;
   }
@@ -84,8 +84,9 @@ export function mayScoreTrainedRows(
     ([name, part]) => name in earlier.heldOut && earlier.heldOut[name] !== digestOf(encode(part)),
   );
   if (!hasChanged || section.test === null) return hasChanged;
-  // The earlier run may have trained on a test file that is so small that the digests have none of its rows.
-  if (foundTest === 'files') return true;
+  // `trainedRows` is only a sample, and lacks the rows of a model under `start`. So it can show that a named test set
+  // was learned, but not that another test set which Orrery has chosen is new.
+  if (splitMark !== undefined) return true;
 
   const test = decodeDataset(read(section.test.blob)!, 'test set');
   const trainedRows = new Set(earlier.trainedRows);
@@ -97,18 +98,23 @@ export const hasOtherSplit = (section: ValueMap): boolean =>
 
 export const whyUnscored = 'the earlier run may have trained on rows that this run holds out';
 
+const hasMeans = ({ encoding }: SectionProvenance): boolean => Boolean(parseEncoding(encoding)?.features);
+
 /** Names only the remedies that can give this training a score. */
 export function adviseOnScore(provenance: SectionProvenance = {}): string {
   const { rowMarks, earlierSplit, isSplitUnknown = false, startsWithoutSplit = false } = provenance;
+  const { isTestFound = false, resumesUnshownSplit = false } = provenance;
   // Only data that Orrery reads and deals itself have marks, and only they take `testData`.
   const takesTestData = rowMarks !== undefined;
-  const hasOneSplit = !startsWithoutSplit && earlierSplit?.isMixed !== true;
+  // Without a recorded split, only equal means show the same rows, and 0.5.0 trained on a folder's test.csv too.
+  const hasNoProof = earlierSplit === undefined && resumesUnshownSplit && (isTestFound || !hasMeans(provenance));
+  const hasOneSplit = !startsWithoutSplit && !hasNoProof && earlierSplit?.isMixed !== true;
   const remedies = [
-    ...(takesTestData ? ['give testData beside start, with rows that the model has never seen'] : []),
+    ...(takesTestData ? ['name the model under start, do not resume, and give testData that it has never seen'] : []),
     ...(hasOneSplit ? ['keep the earlier data, order and split'] : []),
     'train without resume and start',
   ];
-  const advice = `For a score, ${remedies.join(', or ')}.`;
+  const advice = `For a score, ${remedies.join('; or ')}.`;
   return isSplitUnknown ? `${advice} ${heldOutIsNewAdvice}` : advice;
 }
 

@@ -27,18 +27,26 @@ function hasLearnedOwnData(metadata: Metadata): boolean {
 }
 
 /**
- * Whether the model of `start` may have learned rows that this training holds out. `splitMark` names the data and the
- * split that Orrery has chosen. It is undefined for `testData`, and for test data that Orrery never trains on.
+ * Whether a model's file shows that the model has learned none of the rows that the split `splitMark` holds out. The mark
+ * is undefined if the user names the test data. Orrery 0.5.0 and earlier wrote no mark, so `hasSameMeans` may stand in
+ * for it. In a later file it may not, because a continued model keeps the means of its first training.
  */
+export function showsSplit(metadata: Metadata, splitMark: number | undefined, hasSameMeans: boolean): boolean {
+  if (splitMark === undefined || !hasLearnedOwnData(metadata)) return true;
+  const recorded = metadata[provenanceMetadataKeys.split];
+  if (recorded !== undefined) return recorded === String(splitMark);
+  return hasSameMeans && /^0\.[0-5]\./u.test(metadata['orrery.version'] ?? '0.1.0');
+}
+
+/** Whether the model of `start` may have learned rows that this training holds out. */
 export function mayHaveLearnedHeldOut(
   raw: RawStartOptions,
   files: PrepareInput['files'],
   splitMark: number | undefined,
 ): boolean {
   // A checkpoint records its split more exactly (resumed-split.ts).
-  if (splitMark === undefined || raw.resume !== undefined || raw.heldOutIsNew === true) return false;
-  const metadata = readStartMetadata(raw, files) ?? {};
-  return hasLearnedOwnData(metadata) && metadata[provenanceMetadataKeys.split] !== String(splitMark);
+  if (raw.resume !== undefined || raw.heldOutIsNew === true) return false;
+  return !showsSplit(readStartMetadata(raw, files) ?? {}, splitMark, false);
 }
 
 /** What a user can do about a score that is withheld for that reason. */

@@ -285,7 +285,7 @@ test('the same holds for the records of 0.5.0, which name no split and kept no p
   const ofPersons = [`${header},patient_id`, ...rows.map((row, at) => `${row},p${at >> 1}`)].join('\n');
   expect(await restartOn(ofPersons)).toMatch(/a person's rows together.*held out now/u);
   expect(await restartOn(publicTable, { dataset: 'csv:parts/' })).toMatch(
-    /other rows.*undo.*testData.*trained on those/u,
+    /other rows.*undo.*testData.*trained on every file/u,
   );
 
   expect(await restartOn(ofPersons, withTestData)).toBeTypeOf('object');

@@ -60,7 +60,7 @@ test('a node refuses it, also with the mark of 0.5.0, unless the rows are new', 
       problems: [
         {
           path: 'training.start',
-          message: expect.stringMatching(/testData.*heldOutIsNew.*0\.5\.0.*only with testData/u),
+          message: expect.stringMatching(/testData.*heldOutIsNew.*does not help if Orrery 0\.5\.0/u),
         },
       ],
     });

@@ -1,4 +1,5 @@
-/** Orrery takes a folder's test.csv as the test set, but with `testData` or `partition: files` it trains on that file. */
+/** A continued model may have learned the test data that Orrery finds by name, such as a folder's test.csv. */
+import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { makeTable, ResumedProject } from '../../../support/learning/resumed-project.ts';
@@ -37,7 +38,7 @@ test.each<[string, object, object, boolean]>([
 
 test('a test file that was learned gives no score, however few of the rows it has', async () => {
   const project = makeProject();
-  // A checkpoint has digests of every third or fourth row of these, from the first on.
+  // A checkpoint has digests of every third or fourth row of these, and so of none in test.csv.
   project.write('flat/a.csv', makeTable(1, 1002));
   project.write('flat/train.csv', makeTable(1000));
   project.write('flat/test.csv', makeTable(2, 1000));
@@ -74,15 +75,46 @@ test('a model that has learned a test file gets no score on it after a training 
   expect(await findScored(project)).toEqual([false, false]);
 });
 
-/** A safetensors file of samples with two numbers each, and their classes. */
-function makeArrays(count: number, first: number): Uint8Array {
+test('without a checkpoint, means that a model has kept from its first training do not show its rows', async () => {
+  const project = makeProject();
+  await project.run('zeroth', {});
+  await project.run('first', { ...withTestData, start: 'zeroth/model.safetensors' });
+  for (const run of ['zeroth', 'first']) rmSync(project.path(`${run}/checkpoint`));
+  expect(await findScored(project)).toEqual([false, false]);
+  await project.run('unchanged', { rounds: 2 }, '--resume zeroth');
+  expect(project.readJson('unchanged/metrics.json')).toHaveProperty('evaluation');
+});
+
+/** The arrays of samples with two numbers each, and of their classes. */
+function makeTensors(count: number, first: number, ending: string = '') {
   const inputs = Float32Array.from({ length: 2 * count }, (_, at) => ((2 * first + at) * 37) % 1009);
   const labels = Int32Array.from({ length: count }, (_, at) => at % 2);
-  return writeSafetensors([
-    { name: 'x', shape: [count, 2], values: inputs },
-    { name: 'y', shape: [count], values: labels },
-  ]);
+  return [
+    { name: `x${ending}`, shape: [count, 2], values: inputs },
+    { name: `y${ending}`, shape: [count], values: labels },
+  ];
 }
+
+const makeArrays = (count: number, first: number): Uint8Array => writeSafetensors(makeTensors(count, first));
+
+test('an array x_test gives a score on unchanged data or under testData, but not after a new split', async () => {
+  const project = new ResumedProject({ dataset: 'safetensors:arrays.safetensors', label: 'y', rounds: 1 });
+  const writeSplit = (trained: number): void => {
+    const tensors = [...makeTensors(trained, 0, '_train'), ...makeTensors(100 - trained, trained, '_test')];
+    project.write('arrays.safetensors', writeSafetensors(tensors));
+  };
+  writeSplit(80);
+  await project.run('first', {});
+  await project.run('same', { start: 'first/model.safetensors' });
+  writeSplit(90);
+  await project.run('named', { start: 'first/model.safetensors', testData: 'arrays.safetensors' });
+  for (const run of ['same', 'named']) expect(project.readJson(`${run}/metrics.json`)).toHaveProperty('evaluation');
+
+  writeSplit(60);
+  project.ageCheckpoint('first');
+  expect(await findScored(project)).toEqual([false, false]);
+  expect(project.read('resumed/metrics.json')).not.toContain('keep the earlier');
+});
 
 const oneFile = { dataset: 'safetensors:arrays/train.safetensors' };
 

@@ -58,7 +58,7 @@ test('weights without a recorded provenance go on only with test data', () => {
   expect(startNode(null, withWeights).marks).not.toHaveProperty(['orrery.split']);
 });
 
-test('raw arrays of 0.5.0 go on only with a test set that Orrery never trains on', () => {
+test('raw arrays of 0.5.0 go on only with test data that the user names', () => {
   const raw = JSON.stringify({ ...JSON.parse(encoding), features: null });
   const stored = { format: 1, model, marks: { 'orrery.encoding': raw }, periods: [] };
   const blobs = new BlobStore(sha256Node);
@@ -66,9 +66,16 @@ test('raw arrays of 0.5.0 go on only with a test set that Orrery never trains on
     const section = { model, modelProvenance: { encoding: raw, ...split } };
     return openLearner({ role: 'swarm-peer', section, records: withWeights, stored, blobs, shared: blobs });
   };
-  expect(restart({ foundTest: 'part' })).toBeTypeOf('object');
-  expect(restart({ foundTest: 'files', splitMark: 1 })).toMatch(/do not show which rows.*testData/u);
+  expect(restart({})).toBeTypeOf('object');
+  expect(restart({ isTestFound: true, splitMark: 1 })).toMatch(/do not show which rows.*testData/u);
   expect(restart({ splitMark: 1 })).toMatch(/do not show which rows.*changed: give.*testData/u);
+});
+
+test("a trainer's data set takes no testData, so its refusal names test_dataset", () => {
+  const section = { model, dataset: 'trainer', modelProvenance: { splitMark: 2 } };
+  const blobs = new BlobStore(sha256Node);
+  const node = { role: 'swarm-peer', section, records: withWeights, stored: startNode(1, {}), blobs, shared: blobs };
+  expect(openLearner(node)).toMatch(/held out now.*a test_dataset/u);
 });
 
 test('a node without weights takes the split of its scenario', () => {

@@ -42,6 +42,12 @@ async function findScored(training: object, change: Change): Promise<boolean[]> 
 test.each<[string, object, Change]>([
   ['another seed', {}, () => ({ seed: 5 })],
   ['further rows', {}, writing('table.csv', makeTable(130))],
+  ['a table of other rows', {}, writing('table.csv', makeTable(100, 500))],
+  [
+    'test data that it has learned',
+    {},
+    (project) => (project.write('seen.csv', makeTable(50)), { testData: 'seen.csv' }),
+  ],
   ['a checkpoint of 0.5.0 and another split', {}, (project) => (aged(project), { seed: 5 })],
   ['another share of held-out rows at a site', atSites, writing('sites/site-0/policy.yaml', 'heldOut: 40%')],
   ['a checkpoint of 0.5.0 at sites', atSites, aged],
@@ -52,7 +58,15 @@ test.each<[string, object, Change]>([
 test.each<[string, object, Change]>([
   ['the same table', {}, unchanged],
   ['the same table and a checkpoint of 0.5.0', {}, aged],
-  ['a table of other rows', {}, writing('table.csv', makeTable(100, 500))],
+  [
+    'a table of other rows, and test data',
+    {},
+    (project) => {
+      project.write('table.csv', makeTable(100, 500));
+      project.write('unseen.csv', makeTable(20, 700));
+      return { testData: 'unseen.csv' };
+    },
+  ],
   ['the same sites', atSites, unchanged],
 ])('there is a score with %s', async (_, training, change) => {
   expect(await findScored(training, change)).toEqual([true, true, true, true, true]);
@@ -115,6 +129,16 @@ test.each([
   await project.run('first', {});
   await project.run('second', { ...keys, start: 'first/model.safetensors' });
   expect(project.read('second/metrics.json').includes('heldOutIsNew')).toBe(isAdvised);
+});
+
+test('a resumed run does not score the rows that the model under its start has learned', async () => {
+  const project = new ResumedProject({ rounds: 1 });
+  project.write('other.csv', makeTable(100, 500));
+  project.write('unseen.csv', makeTable(20, 700));
+  await project.run('first', {});
+  await project.run('second', { dataset: 'csv:other.csv', testData: 'unseen.csv', start: 'first/model.safetensors' });
+  await project.run('third', { rounds: 2, seed: 5 }, '--resume second');
+  expect(project.readJson('third/metrics.json')).not.toHaveProperty('evaluation');
 });
 
 test('a withheld score fails its bound, and only remedies that work are advised', async () => {
