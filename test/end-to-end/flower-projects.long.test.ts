@@ -97,7 +97,8 @@ test('why tells the round that depends on the order of replies, and no later one
   insertBefore(folder, 'wards/server_app.py', 'return super()', weighByPlace);
   await run('hunt . --jobs 1 --seeds 1..1 --set flower.config.num-server-rounds=8', 20);
 
-  const explanation = await run('why', 0);
+  // On a slow machine, lines of progress precede the explanation, and they name later rounds.
+  const explanation = (await run('why', 0)).split(/^WHY /mu)[1];
   expect(explanation).toMatch(/order of replies.*round 1: sends train.*round 1: reply of/su);
   expect(explanation).not.toMatch(/round [2-8]: /u);
 });
