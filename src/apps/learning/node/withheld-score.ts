@@ -19,8 +19,8 @@ export function refuseWithheldScore(sections: Sections): void {
   if (found === undefined) return;
 
   const [key, section] = found;
-  const { modelProvenance } = asTrainedSection(section);
-  const advice = [adviseOnScore(modelProvenance), ...(modelProvenance?.isSplitUnknown ? [earlierTrainingAdvice] : [])];
+  const trained = asTrainedSection(section);
+  const advice = [adviseOnScore(trained), ...(trained.modelProvenance?.isSplitUnknown ? [earlierTrainingAdvice] : [])];
   const message = `deployed nodes would state a held-out score that may be too high, because ${whyUnscored}. ${advice.join(' ')}`;
   throw new SectionRefused(message, [key, 'resumed' in section ? 'resume' : 'start']);
 }

@@ -204,7 +204,7 @@ export function makeResult(
   const history = { ...readHistory(received), ...observed };
   const overfittingWarnings = warnOfOverfitting(result, history, section, way.key);
   const convergenceWarnings = warnOfConvergence(result, received.earlier, section, way.key);
-  const splitWarnings = isUnscored ? [warnOfOtherSplit(asTrainedSection(section).modelProvenance)] : [];
+  const splitWarnings = isUnscored ? [warnOfOtherSplit(asTrainedSection(section))] : [];
   const warnings = [
     ...splitWarnings,
     ...noiseWarnings,

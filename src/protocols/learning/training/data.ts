@@ -31,10 +31,11 @@ import {
   type SectionProvenance,
   type RawStartOptions,
 } from './provenance.ts';
+import { findMissingProof } from './resumed-split.ts';
 import type { SiteOptions, WithWay } from './site-options.ts';
 import { hasSites } from './site-shape.ts';
 import { dealSites, fittedShape, markSiteSplits, notesOnSites, makeSiteSettings } from './sites.ts';
-import { markSplit, mayHaveLearnedHeldOut, showsSplit } from './start-split.ts';
+import { markSplit, mayHaveLearnedHeldOut } from './start-split.ts';
 import { loadTrainerData } from './trainer-data.ts';
 
 type RawDataOptions = WrittenData & RawStartOptions & { readonly seed: number; readonly model: unknown };
@@ -76,8 +77,8 @@ export function prepareData(
   const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
   const unit = chooseSamplesUnit(train.labels.length, workers, input);
   // A found test set is marked too: under `testData` or `partition: files`, a folder's test.csv is trained on.
-  const isSplitChosen = fitted.isSplitDrawn === true || fitted.isTestFound === true;
-  const splitMark = isSplitChosen ? markSplit(parts.train, parts.test) : undefined;
+  const isChosenByOrrery = fitted.testOrigin === 'drawn' || fitted.testOrigin === 'found';
+  const splitMark = isChosenByOrrery ? markSplit(parts.train, parts.test) : undefined;
   return { options: { partition, ...parts, ...unit, ...provenanceOf({ ...fitted, splitMark }, raw, input) }, train };
 }
 
@@ -111,12 +112,12 @@ function provenanceOf(
   const hasOtherSplit = found.hasOtherSplit === true || isSplitUnknown;
   const startsWithoutSplit = hasOtherSplit && !(provenanceMetadataKeys.split in metadata);
   const startsOnSameRows = isOfSameTable || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
-  const resumesUnshownSplit = raw.resume !== undefined && !showsSplit(metadata, splitMark, hasSameScaling === true);
+  const missingProof = findMissingProof(raw, metadata, splitMark, hasSameScaling === true);
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(found.rowMarks && { rowMarks: found.rowMarks }),
     ...(splitMark !== undefined && { splitMark }),
-    ...(found.isTestFound && { isTestFound: true }),
+    ...(found.testOrigin === 'found' && { isTestFound: true }),
     ...(encoding && misfit === undefined && encodingIn(metadata) && { hasScalingOfStart: true }),
     ...(found.classNames && { classNames: found.classNames }),
     ...(misfit !== undefined && { misfit }),
@@ -125,7 +126,7 @@ function provenanceOf(
     ...(consentsChangeOn !== undefined && { consentsChangeOn }),
     ...(isPersonal(metadata) && { startsPersonal: true }),
     ...(startsOnSameRows && { startsOnSameRows }),
-    ...(resumesUnshownSplit && { resumesUnshownSplit }),
+    ...(missingProof !== undefined && { missingProof }),
     ...(hasOtherSplit && { hasOtherSplit }),
     ...(isSplitUnknown && { isSplitUnknown }),
     ...(startsWithoutSplit && { startsWithoutSplit }),
@@ -174,9 +175,8 @@ export interface LoadedParts extends DatasetSplit {
   /** Set only for a user's own data. */
   readonly encoding?: Encoding;
   readonly rowMarks?: RowMarks;
-  /** Whether Orrery has drawn the test set from a user's own data. */
-  readonly isSplitDrawn?: boolean;
-  readonly isTestFound?: boolean;
+  /** For a user's own data: whether Orrery has drawn the test set, has found it by its name, or the user has named it. */
+  readonly testOrigin?: 'drawn' | 'found' | 'named';
   /** Set only for the data of a trainer, which have no encoding. */
   readonly classNames?: readonly string[];
   /** Sentences on what differs from the data of the earlier model. */
@@ -185,7 +185,7 @@ export interface LoadedParts extends DatasetSplit {
   readonly askingConsent?: readonly string[];
   readonly identifying?: readonly string[] | undefined;
   readonly consentsChangeOn?: string | undefined;
-  /** Whether the earlier model's features have the means of these training rows, which shows that they are the same. */
+  /** Whether the earlier model's features have the means of these training rows, so that it began with these rows. */
   readonly hasSameScaling?: boolean;
   /** Whether the model of `start` is known to have learned from this table under another split. */
   readonly hasOtherSplit?: boolean;
@@ -244,7 +244,7 @@ export function loadTrainAndTest(
   if (hasSites(raw)) throw new SectionRefused('this needs a data set, and sites keep their data', ['dataset']);
   if (isHeldByTrainer(raw)) {
     const { train, test, classNames, isSplitDrawn } = loadTrainerData(raw, files);
-    return { train, test, classNames, isSplitDrawn };
+    return { train, test, classNames, testOrigin: isSplitDrawn ? 'drawn' : 'named' };
   }
   requireFittingWords(raw);
   const definition = present(findDataset(raw.dataset, readingOptionsOf(raw, files)), `dataset ${raw.dataset}`);
@@ -266,11 +266,11 @@ export function loadTrainAndTest(
     const hasOtherSplit =
       (Schema.is(RowMarks)(earlierMarks) && splitsMarkedRowsAnew(samples, raw.seed, earlierMarks)) ||
       (isStartInDoubt && isStartOfOtherSplit(raw, { files, gunzip }, samples.identifying ?? []));
+    const originOfTestFiles = raw.testData === undefined ? 'found' : 'named';
     return {
       ...fitted,
       rowMarks: markRows(samples, raw.seed),
-      isSplitDrawn: samples.firstTested === undefined,
-      isTestFound: samples.firstTested !== undefined && raw.testData === undefined,
+      testOrigin: samples.firstTested === undefined ? 'drawn' : originOfTestFiles,
       identifying: samples.identifying,
       ...(askingConsent && { askingConsent }),
       consentsChangeOn,

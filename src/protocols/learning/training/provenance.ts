@@ -54,6 +54,9 @@ export const deployedMetadataKeys = {
   unit: 'orrery.deployed.unit',
 } as const;
 
+/** What would show that a resumed model has learned from the same split: the user's `heldOutIsNew`, or only a mark. */
+export type MissingProof = 'heldOutIsNew' | 'splitMark';
+
 /** What preparing a scenario's training section finds out about the model's origin. Actors do not get this field. */
 export type SectionProvenance = {
   readonly encoding?: string;
@@ -84,8 +87,8 @@ export type SectionProvenance = {
   readonly bestModel?: BlobRef;
   /** The split of the run that is resumed. */
   readonly earlierSplit?: RecordedSplit;
-  /** Whether the model file of that run fails to show this split. A recorded split counts instead, if there is one. */
-  readonly resumesUnshownSplit?: boolean;
+  /** What that run's model file lacks to prove the same split. It counts only if there is no `earlierSplit`. */
+  readonly missingProof?: MissingProof;
   /** Whether this run may hold out rows from which its first weights have learned. */
   readonly hasOtherSplit?: boolean;
   /** Whether that is only because Orrery cannot tell, so that `heldOutIsNew` decides. */

@@ -9,12 +9,15 @@ import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { compareFittedRows, parseEncoding, type RowComparison } from '../../../ml/data/encoding.ts';
 import { isHeldByTrainer } from '../../../ml/data/trainer-dataset.ts';
 import { asTrainedSection, provenanceMetadataKeys } from './provenance.ts';
+import { vouchForSameRows } from './start-split.ts';
 import type { LearnedSplit, StoredProvenance } from './stored-provenance.ts';
 
 const harm = 'so its model may have learned rows that are held out now, and would get too high a score';
 const otherRows = `its training began with other rows or another split of them, ${harm}`;
 const unknownRows =
   'its records do not show which rows its model has learned, so the model might get too high a score. Orrery 0.5.0 and earlier recorded nothing to compare for raw features, texts or a model under start';
+const unprovenRows =
+  'Orrery 0.5.0 or earlier began its training with these rows, but did not record whether they changed in between, so its model might get too high a score';
 const splitByRows = `Orrery 0.5.0 or earlier began its training, and did not keep a person's rows together, ${harm}`;
 
 const learnedFiles = '(0.5.0 trained on every file that lies directly in the folder of a data set)';
@@ -51,7 +54,8 @@ export function whyOtherSplit(continued: ValueMap, earlierSplit: LearnedSplit | 
 
 /**
  * The same for the records of 0.5.0 and earlier, which name no split. Their training goes on only if their scaling shows
- * that the training rows are the same. `stored` is undefined for the oldest records, which hold only the model.
+ * that it began with these rows, and the user states with `heldOutIsNew` that it has had no others. `stored` is undefined
+ * for the oldest records, which hold only the model.
  */
 export function whyOtherUnnamedSplit(node: NodeAtStart, stored: StoredProvenance | undefined): Obstacle | undefined {
   const { section, shared } = node;
@@ -68,7 +72,10 @@ export function whyOtherUnnamedSplit(node: NodeAtStart, stored: StoredProvenance
   }
 
   const rows = compareTrainingRows(section, stored);
-  if (rows === 'same') return undefined;
+  if (rows === 'same') {
+    const isVouchedFor = section['heldOutIsNew'] === true;
+    return isVouchedFor ? undefined : { cause: unprovenRows, remedies: [vouchForSameRows, adviseTestData(section)] };
+  }
   const remedy = isTestFound ? `${adviseTestData(section)} ${learnedFiles}` : adviseTestData(section);
   return rows === 'other'
     ? { cause: otherRows, remedies: [undoEdit, remedy] }

@@ -10,10 +10,19 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset, featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { hasText, unpackTexts } from '../../../ml/data/texts.ts';
+import { isHeldByTrainer } from '../../../ml/data/trainer-dataset.ts';
+import type { Metadata } from '../../../ml/models/safetensors.ts';
 import type { RecordedSplit } from './checkpoint-file.ts';
-import { hasOtherTable, type SectionProvenance } from './provenance.ts';
+import {
+  hasOtherTable,
+  provenanceMetadataKeys,
+  type MissingProof,
+  type RawStartOptions,
+  type SectionProvenance,
+  type TrainedSection,
+} from './provenance.ts';
 import { siteDataOf, type SiteOptions } from './site-options.ts';
-import { heldOutIsNewAdvice } from './start-split.ts';
+import { heldOutIsNewAdvice, showsSplit, vouchForSameRows } from './start-split.ts';
 
 /** What a prepared section says of its data. */
 export interface SplitOptions {
@@ -63,6 +72,20 @@ export function recordSplit(section: SplitOptions, read: BlobsByName): RecordedS
   };
 }
 
+/** Undefined if the training resumes nothing, or if the `metadata` of the resumed model prove the same split. */
+export function findMissingProof(
+  raw: RawStartOptions,
+  metadata: Metadata,
+  splitMark: number | undefined,
+  hasSameMeans: boolean,
+): MissingProof | undefined {
+  if (raw.resume === undefined || showsSplit(metadata, splitMark)) return undefined;
+  // A later version leaves the mark out on purpose, as for a model that has learned from two splits.
+  const isOfEarlierVersion = /^0\.[0-5]\./u.test(metadata['orrery.version'] ?? '0.1.0');
+  if (!hasSameMeans || !isOfEarlierVersion || provenanceMetadataKeys.split in metadata) return 'splitMark';
+  return raw.heldOutIsNew === true ? undefined : 'heldOutIsNew';
+}
+
 /** `earlier` is undefined for a run without a checkpoint, and for one of 0.5.0 or earlier, which recorded no split. */
 export function mayScoreTrainedRows(
   section: SplitOptions,
@@ -71,10 +94,10 @@ export function mayScoreTrainedRows(
 ): boolean {
   const heldOut = listHeldOut(section).filter(([, part]) => part !== null);
   if (heldOut.length === 0) return false;
-  const { splitMark, resumesUnshownSplit = false } = section.modelProvenance ?? {};
+  const { splitMark, missingProof } = section.modelProvenance ?? {};
   if (earlier === undefined) {
     // The model's file may show that the training rows are the same. Nothing shows that for sites.
-    if (section.train === null || resumesUnshownSplit || hasOtherTable(section.modelProvenance)) return true;
+    if (section.train === null || missingProof !== undefined || hasOtherTable(section.modelProvenance)) return true;
     // Those versions split a table by rows, also where a person had several.
     return decodeDataset(read(section.train.blob)!, 'training set').persons !== undefined;
   }
@@ -100,23 +123,36 @@ export const whyUnscored = 'the earlier run may have trained on rows that this r
 
 const hasMeans = ({ encoding }: SectionProvenance): boolean => Boolean(parseEncoding(encoding)?.features);
 
+/** Whether the data, order and split of the earlier training could give a score, if the user went back to them. */
+function mayReturnToSplit(provenance: SectionProvenance): boolean {
+  const { earlierSplit, missingProof, startsWithoutSplit = false, isTestFound = false } = provenance;
+  if (startsWithoutSplit) return false;
+  if (earlierSplit !== undefined) return earlierSplit.isMixed !== true;
+  // Without a recorded split, that takes equal means. 0.5.0 trained on a folder's test.csv too, so its means differ.
+  return missingProof === undefined || (missingProof === 'splitMark' && hasMeans(provenance) && !isTestFound);
+}
+
+/** Undefined for sites and built-in data sets, whose test set the user cannot name. */
+function describeTestData({ dataset, modelProvenance }: TrainedSection): string | undefined {
+  if (isHeldByTrainer({ dataset })) return 'the trainer a test_dataset that the model has never seen';
+  // Only data that Orrery reads and deals itself have marks of their rows.
+  return modelProvenance?.rowMarks && 'testData that it has never seen';
+}
+
 /** Names only the remedies that can give this training a score. */
-export function adviseOnScore(provenance: SectionProvenance = {}): string {
-  const { rowMarks, earlierSplit, isSplitUnknown = false, startsWithoutSplit = false } = provenance;
-  const { isTestFound = false, resumesUnshownSplit = false } = provenance;
-  // Only data that Orrery reads and deals itself have marks, and only they take `testData`.
-  const takesTestData = rowMarks !== undefined;
-  // Without a recorded split, only equal means show the same rows, and 0.5.0 trained on a folder's test.csv too.
-  const hasNoProof = earlierSplit === undefined && resumesUnshownSplit && (isTestFound || !hasMeans(provenance));
-  const hasOneSplit = !startsWithoutSplit && !hasNoProof && earlierSplit?.isMixed !== true;
+export function adviseOnScore(section: TrainedSection): string {
+  const { modelProvenance: provenance = {} } = section;
+  const { earlierSplit, missingProof, isSplitUnknown = false } = provenance;
+  const testData = describeTestData(section);
   const remedies = [
-    ...(takesTestData ? ['name the model under start, do not resume, and give testData that it has never seen'] : []),
-    ...(hasOneSplit ? ['keep the earlier data, order and split'] : []),
+    ...(earlierSplit === undefined && missingProof === 'heldOutIsNew' ? [vouchForSameRows] : []),
+    ...(testData === undefined ? [] : [`name the model under start, do not resume, and give ${testData}`]),
+    ...(mayReturnToSplit(provenance) ? ['keep the earlier data, order and split'] : []),
     'train without resume and start',
   ];
   const advice = `For a score, ${remedies.join('; or ')}.`;
   return isSplitUnknown ? `${advice} ${heldOutIsNewAdvice}` : advice;
 }
 
-export const warnOfOtherSplit = (provenance?: SectionProvenance): string =>
-  `The model has no held-out score, because ${whyUnscored}. ${adviseOnScore(provenance)}`;
+export const warnOfOtherSplit = (section: TrainedSection): string =>
+  `The model has no held-out score, because ${whyUnscored}. ${adviseOnScore(section)}`;

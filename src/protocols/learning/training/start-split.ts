@@ -28,14 +28,11 @@ function hasLearnedOwnData(metadata: Metadata): boolean {
 
 /**
  * Whether a model's file shows that the model has learned none of the rows that the split `splitMark` holds out. The mark
- * is undefined if the user names the test data. Orrery 0.5.0 and earlier wrote no mark, so `hasSameMeans` may stand in
- * for it. In a later file it may not, because a continued model keeps the means of its first training.
+ * is undefined if the user names the test data.
  */
-export function showsSplit(metadata: Metadata, splitMark: number | undefined, hasSameMeans: boolean): boolean {
+export function showsSplit(metadata: Metadata, splitMark: number | undefined): boolean {
   if (splitMark === undefined || !hasLearnedOwnData(metadata)) return true;
-  const recorded = metadata[provenanceMetadataKeys.split];
-  if (recorded !== undefined) return recorded === String(splitMark);
-  return hasSameMeans && /^0\.[0-5]\./u.test(metadata['orrery.version'] ?? '0.1.0');
+  return metadata[provenanceMetadataKeys.split] === String(splitMark);
 }
 
 /** Whether the model of `start` may have learned rows that this training holds out. */
@@ -46,9 +43,16 @@ export function mayHaveLearnedHeldOut(
 ): boolean {
   // A checkpoint records its split more exactly (resumed-split.ts).
   if (raw.resume !== undefined || raw.heldOutIsNew === true) return false;
-  return !showsSplit(readStartMetadata(raw, files) ?? {}, splitMark, false);
+  return !showsSplit(readStartMetadata(raw, files) ?? {}, splitMark);
 }
 
 /** What a user can do about a score that is withheld for that reason. */
 export const heldOutIsNewAdvice =
   'Write heldOutIsNew: true beside start only if its model has never seen the held-out rows, and not for a reordered or edited table.';
+
+/**
+ * The remedy for a model of 0.5.0 or earlier that has the means of today's training rows. Those versions recorded no
+ * split, and a model kept its first means when it went on with other rows. So only the user knows what it has learned.
+ */
+export const vouchForSameRows =
+  'write heldOutIsNew: true if the model has only ever trained on these rows, in this order and with this seed';

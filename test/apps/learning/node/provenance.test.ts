@@ -277,7 +277,7 @@ const withTestData = { dataset: 'csv:parts/train.csv', testData: 'parts/test.csv
 const cannotTell = /its records do not show which rows its model has learned.*changed: give.*testData.*privacy model/u;
 
 test('the same holds for the records of 0.5.0, which name no split and kept no persons together', async () => {
-  const { restartOn } = await trainWithoutSplit(await deployed(), dealt);
+  const { restartOn } = await trainWithoutSplit(await deployed(), { ...dealt, heldOutIsNew: true });
   for (const table of [otherTables.shuffled, otherTables.appended]) {
     expect(await restartOn(table)).toMatch(/other rows or another split.*held out now/u);
   }
@@ -290,7 +290,11 @@ test('the same holds for the records of 0.5.0, which name no split and kept no p
 
   expect(await restartOn(ofPersons, withTestData)).toBeTypeOf('object');
   expect(await restartOn(ofPersons, { person: 'off', ignore: ['patient_id'] })).toBeTypeOf('object');
-  for (const table of [publicTable, reordered]) expect(await restartOn(table)).toBeTypeOf('object');
+  for (const table of [publicTable, reordered]) {
+    expect(await restartOn(table)).toBeTypeOf('object');
+    // The records of a node that trained on other rows in between have the same means.
+    expect(await restartOn(table, { heldOutIsNew: undefined })).toMatch(/changed: write heldOutIsNew.*testData/u);
+  }
 });
 
 test.for([

@@ -6,6 +6,7 @@ import { runScenario } from 'orrery/testing';
 import Papa from 'papaparse';
 import { beforeEach, expect, test } from 'vitest';
 import { distanceOf, weightsOf } from '../../../actors/learning/own-roles/runs.ts';
+import { ResumedProject } from '../../../support/learning/resumed-project.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { needs, python, pythonEnvironment } from '../../../support/python.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -82,6 +83,21 @@ test.for([{}, withStrategy])('no fault changes an augmented training: %# (needs 
   ];
   const calm = weightsOf(await train('augmented', training));
   expect(weightsOf(await train('augmented', { ...training, trainerProcesses: 2 }, { faults, seed: 5 }))).toEqual(calm);
+});
+
+test('a checkpoint of 0.5.0 gives no score, and the warning names test_dataset (needs PyTorch)', async () => {
+  const ofTable = { label: undefined, model: undefined };
+  const project = new ResumedProject({ ...scenarioOf('augmented').training, ...ofTable });
+  cpSync(join(folder, 'kinds.py'), project.path('kinds.py'));
+  await project.run('first', { rounds: 1 });
+  await project.run('same', {}, '--resume first');
+  expect(project.readJson('same/metrics.json')).toHaveProperty('evaluation');
+
+  project.ageCheckpoint('first');
+  await project.run('aged', { heldOutIsNew: true }, '--resume first');
+  const { evaluation, warnings } = project.readJson('aged/metrics.json');
+  expect(evaluation).toBeUndefined();
+  expect(warnings.join()).toMatch(/no held-out score.*give the trainer a test_dataset/u);
 });
 
 test('no held-out sample is trained on, and the run replays without its trainer (needs PyTorch)', async () => {

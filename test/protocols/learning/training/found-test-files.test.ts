@@ -122,13 +122,13 @@ test.each<[string, object, object, boolean]>([
   ['the same split', oneFile, oneFile, true],
   ['another seed', oneFile, { ...oneFile, seed: 5 }, false],
   ['a test file that it has learned', { testData: 'other.safetensors' }, {}, false],
-])('a checkpoint of 0.5.0 on arrays gives a score or none with %s', async (_, before, now, isScored) => {
+])('heldOutIsNew gives a checkpoint of 0.5.0 on arrays a score or none with %s', async (_, before, now, isScored) => {
   const project = new ResumedProject({ dataset: 'safetensors:arrays/', label: 'y' });
   project.write('arrays/train.safetensors', makeArrays(100, 0));
   project.write('arrays/test.safetensors', makeArrays(20, 100));
   project.write('other.safetensors', makeArrays(20, 200));
   await project.run('first', { ...before, rounds: 1 });
   project.ageCheckpoint('first');
-  await project.run('second', { ...now, rounds: 2 }, '--resume first');
+  await project.run('second', { ...now, rounds: 2, heldOutIsNew: true }, '--resume first');
   expect('evaluation' in project.readJson('second/metrics.json')).toBe(isScored);
 });

@@ -20,8 +20,13 @@ const encoding = JSON.stringify({
 const withWeights = { weights: { blob: '0'.repeat(64), bytes: 32 } };
 
 /** A mark of null stands for a table with `testData`. Throws the reason of a refusal. */
-function startNode(splitMark: number | null, records: ValueMap, stored?: StoredProvenance): StoredProvenance {
-  const section = { model, modelProvenance: { encoding, ...(splitMark !== null && { splitMark }) } };
+function startNode(
+  splitMark: number | null,
+  records: ValueMap,
+  stored?: StoredProvenance,
+  keys: ValueMap = {},
+): StoredProvenance {
+  const section = { model, ...keys, modelProvenance: { encoding, ...(splitMark !== null && { splitMark }) } };
   const blobs = new BlobStore(sha256Node);
   const opened = openLearner({ role: 'swarm-peer', section, records, stored, blobs, shared: blobs });
   if (typeof opened === 'string') throw new Error(opened);
@@ -47,10 +52,14 @@ test.each<[string, number | null, (number | null)[]]>([
   expect(() => restartWith(later, startNode(first, {}))).toThrow(/held out now.*Nothing was changed: undo/u);
 });
 
-test('a training of 0.5.0 goes on, shows no split, and must keep the one that it goes on with', () => {
+test('a training of 0.5.0 goes on with heldOutIsNew, shows no split, and must keep the one that it goes on with', () => {
   const earlier = { format: 1, model, marks: { 'orrery.encoding': encoding }, periods: [] } as StoredProvenance;
-  expect(restartWith([1, 1], earlier).marks).not.toHaveProperty(['orrery.split']);
-  expect(() => restartWith([1, 2], earlier)).toThrow('held out now');
+  expect(() => restartWith([1], earlier)).toThrow(/Nothing was changed: write heldOutIsNew: true/u);
+
+  const vouched = { heldOutIsNew: true };
+  const upgraded = startNode(1, withWeights, earlier, vouched);
+  expect(restartWith([1], upgraded).marks).not.toHaveProperty(['orrery.split']);
+  expect(() => startNode(2, withWeights, upgraded, vouched)).toThrow('held out now');
 });
 
 test('weights without a recorded provenance go on only with test data', () => {

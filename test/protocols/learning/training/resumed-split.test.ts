@@ -49,6 +49,7 @@ test.each<[string, object, Change]>([
     (project) => (project.write('seen.csv', makeTable(50)), { testData: 'seen.csv' }),
   ],
   ['a checkpoint of 0.5.0 and another split', {}, (project) => (aged(project), { seed: 5 })],
+  ['the same with heldOutIsNew', {}, (project) => (aged(project), { seed: 5, heldOutIsNew: true })],
   ['another share of held-out rows at a site', atSites, writing('sites/site-0/policy.yaml', 'heldOut: 40%')],
   ['a checkpoint of 0.5.0 at sites', atSites, aged],
 ])('there is no score after %s', async (_, training, change) => {
@@ -57,7 +58,7 @@ test.each<[string, object, Change]>([
 
 test.each<[string, object, Change]>([
   ['the same table', {}, unchanged],
-  ['the same table and a checkpoint of 0.5.0', {}, aged],
+  ['the same table, a checkpoint of 0.5.0 and heldOutIsNew', {}, (project) => (aged(project), { heldOutIsNew: true })],
   [
     'a table of other rows, and test data',
     {},
@@ -70,6 +71,21 @@ test.each<[string, object, Change]>([
   ['the same sites', atSites, unchanged],
 ])('there is a score with %s', async (_, training, change) => {
   expect(await findScored(training, change)).toEqual([true, true, true, true, true]);
+});
+
+test('a model that 0.5.0 continued on other rows keeps its first means, so equal means give no score', async () => {
+  const project = new ResumedProject({});
+  await project.run('first', { rounds: 1 });
+  project.write('table.csv', makeTable(130));
+  await project.run('second', { rounds: 2 }, '--resume first');
+  project.ageCheckpoint('second');
+  project.write('table.csv', makeTable(100));
+  await project.run('third', { rounds: 3 }, '--resume second');
+
+  const { evaluation, warnings } = project.readJson('third/metrics.json');
+  expect(evaluation).toBeUndefined();
+  expect(warnings.join()).toMatch(/heldOutIsNew: true if the model has only ever trained on these rows/u);
+  expect(warnings.join()).not.toContain('keep the earlier');
 });
 
 /** Each of 40 patients has three visits. */
