@@ -6,12 +6,18 @@ import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { DeploymentRequest, SystemDeployment } from '../../../live/service/live-services.ts';
 import { asTrainedSection } from '../../../protocols/learning/training/provenance.ts';
-import { adviseOnScore, hasOtherSplit, whyUnscored } from '../../../protocols/learning/training/resumed-split.ts';
+import {
+  adviseOnScore,
+  hasOtherSplit,
+  lacksOnlyHeldOutIsNew,
+  whyUnscored,
+} from '../../../protocols/learning/training/resumed-split.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 
 /** The records of such a training cannot show that its rows are the same (training/restarted-split.ts). */
-const earlierTrainingAdvice = 'That key does not help if Orrery 0.5.0 or earlier began this training.';
+const earlierTrainingAdvice =
+  'heldOutIsNew does not help if Orrery 0.5.0 or earlier began this training on these nodes.';
 
 /** Throws `SectionRefused` for such prepared `sections`. A site goes by its own record instead. */
 export function refuseWithheldScore(sections: Sections): void {
@@ -20,7 +26,8 @@ export function refuseWithheldScore(sections: Sections): void {
 
   const [key, section] = found;
   const trained = asTrainedSection(section);
-  const advice = [adviseOnScore(trained), ...(trained.modelProvenance?.isSplitUnknown ? [earlierTrainingAdvice] : [])];
+  const namesHeldOutIsNew = trained.modelProvenance?.isSplitUnknown || lacksOnlyHeldOutIsNew(trained.modelProvenance);
+  const advice = [adviseOnScore(trained), ...(namesHeldOutIsNew ? [earlierTrainingAdvice] : [])];
   const message = `deployed nodes would state a held-out score that may be too high, because ${whyUnscored}. ${advice.join(' ')}`;
   throw new SectionRefused(message, [key, 'resumed' in section ? 'resume' : 'start']);
 }

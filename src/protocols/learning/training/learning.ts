@@ -49,7 +49,9 @@ export const learningOptionFields = {
     about('The first weights: drawn from the training seed, or those of a .safetensors file.'),
   ),
   heldOutIsNew: Schema.optionalKey(Schema.Boolean).annotateKey(
-    about('States that a continued model has learned none of the held-out rows, where Orrery cannot tell.'),
+    about(
+      'States that the model of start, or of a training of 0.5.0, has learned none of the held-out rows, where Orrery cannot tell.',
+    ),
   ),
   drawnInBase: Schema.optionalKey(Schema.Literal(true)).annotateKey(
     about(

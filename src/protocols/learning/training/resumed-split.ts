@@ -8,7 +8,6 @@ import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset, featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
-import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { hasText, unpackTexts } from '../../../ml/data/texts.ts';
 import { isHeldByTrainer } from '../../../ml/data/trainer-dataset.ts';
 import type { Metadata } from '../../../ml/models/safetensors.ts';
@@ -94,12 +93,12 @@ export function mayScoreTrainedRows(
 ): boolean {
   const heldOut = listHeldOut(section).filter(([, part]) => part !== null);
   if (heldOut.length === 0) return false;
-  const { splitMark, missingProof } = section.modelProvenance ?? {};
+  const { splitMark, missingProof, isTestFound = false } = section.modelProvenance ?? {};
   if (earlier === undefined) {
     // The model's file may show that the training rows are the same. Nothing shows that for sites.
     if (section.train === null || missingProof !== undefined || hasOtherTable(section.modelProvenance)) return true;
-    // Those versions split a table by rows, also where a person had several.
-    return decodeDataset(read(section.train.blob)!, 'training set').persons !== undefined;
+    // Those versions split a table by rows, also where a person had several. A found test set needed no split.
+    return !isTestFound && decodeDataset(read(section.train.blob)!, 'training set').persons !== undefined;
   }
   if (earlier.isMixed === true) return true;
 
@@ -121,16 +120,16 @@ export const hasOtherSplit = (section: ValueMap): boolean =>
 
 export const whyUnscored = 'the earlier run may have trained on rows that this run holds out';
 
-const hasMeans = ({ encoding }: SectionProvenance): boolean => Boolean(parseEncoding(encoding)?.features);
-
-/** Whether the data, order and split of the earlier training could give a score, if the user went back to them. */
-function mayReturnToSplit(provenance: SectionProvenance): boolean {
-  const { earlierSplit, missingProof, startsWithoutSplit = false, isTestFound = false } = provenance;
+/** Whether the earlier data, order and split would give a score. That takes a record of the earlier training's split. */
+function mayReturnToSplit(section: TrainedSection): boolean {
+  const { earlierSplit, startsWithoutSplit = false } = section.modelProvenance ?? {};
   if (startsWithoutSplit) return false;
-  if (earlierSplit !== undefined) return earlierSplit.isMixed !== true;
-  // Without a recorded split, that takes equal means. 0.5.0 trained on a folder's test.csv too, so its means differ.
-  return missingProof === undefined || (missingProof === 'splitMark' && hasMeans(provenance) && !isTestFound);
+  return 'resumed' in section ? earlierSplit !== undefined && earlierSplit.isMixed !== true : true;
 }
+
+/** Whether `heldOutIsNew` would give a resumed training its score. */
+export const lacksOnlyHeldOutIsNew = ({ earlierSplit, missingProof }: SectionProvenance = {}): boolean =>
+  earlierSplit === undefined && missingProof === 'heldOutIsNew';
 
 /** Undefined for sites and built-in data sets, whose test set the user cannot name. */
 function describeTestData({ dataset, modelProvenance }: TrainedSection): string | undefined {
@@ -141,17 +140,16 @@ function describeTestData({ dataset, modelProvenance }: TrainedSection): string 
 
 /** Names only the remedies that can give this training a score. */
 export function adviseOnScore(section: TrainedSection): string {
-  const { modelProvenance: provenance = {} } = section;
-  const { earlierSplit, missingProof, isSplitUnknown = false } = provenance;
+  const { modelProvenance } = section;
   const testData = describeTestData(section);
   const remedies = [
-    ...(earlierSplit === undefined && missingProof === 'heldOutIsNew' ? [vouchForSameRows] : []),
+    ...(lacksOnlyHeldOutIsNew(modelProvenance) ? [`${vouchForSameRows}, and resume from the same folder again`] : []),
     ...(testData === undefined ? [] : [`name the model under start, do not resume, and give ${testData}`]),
-    ...(mayReturnToSplit(provenance) ? ['keep the earlier data, order and split'] : []),
+    ...(mayReturnToSplit(section) ? ['keep the earlier data, order and split'] : []),
     'train without resume and start',
   ];
   const advice = `For a score, ${remedies.join('; or ')}.`;
-  return isSplitUnknown ? `${advice} ${heldOutIsNewAdvice}` : advice;
+  return modelProvenance?.isSplitUnknown ? `${advice} ${heldOutIsNewAdvice}` : advice;
 }
 
 export const warnOfOtherSplit = (section: TrainedSection): string =>

@@ -94,6 +94,22 @@ const visits = makeTable(120)
   .map((line, row) => `${row === 0 ? 'patient_id' : `p${row % 40}`},${line}`)
   .join('\n');
 
+test.each<[string, object, boolean]>([
+  ['persons whose rows it has split', { dataset: 'csv:visits.csv' }, false],
+  ['persons and an inner folder test/', { dataset: 'csv:visits/' }, true],
+  ['sites', atSites, false],
+])('a checkpoint of 0.5.0 with %s is not told to keep its unchanged data', async (_, training, isScored) => {
+  const project = new ResumedProject(training);
+  project.write('visits.csv', visits);
+  project.write('visits/train/rows.csv', visits);
+  project.write('visits/test/rows.csv', visits.replaceAll(/^p(?=\d)/gmu, 'q').replaceAll(/,(?=\d+,k)/gu, '1,'));
+  await project.run('first', { rounds: 1 });
+  project.ageCheckpoint('first');
+  await project.run('second', { rounds: 2, heldOutIsNew: true }, '--resume first');
+  expect('evaluation' in project.readJson('second/metrics.json')).toBe(isScored);
+  expect(project.read('second/metrics.json')).not.toContain('keep the earlier');
+});
+
 const [header, ...tableRows] = makeTable(100).split('\n');
 /** Every place keeps its label. */
 const reordered = [header, ...tableRows.slice(2), ...tableRows.slice(0, 2)].join('\n');
