@@ -74,7 +74,11 @@ export function whyOtherUnnamedSplit(node: NodeAtStart, stored: StoredProvenance
   const rows = compareTrainingRows(section, stored);
   if (rows === 'same') {
     const isVouchedFor = section['heldOutIsNew'] === true;
-    return isVouchedFor ? undefined : { cause: unprovenRows, remedies: [vouchForSameRows, adviseTestData(section)] };
+    const remedies = [
+      `${vouchForSameRows}, and repeat orrery deploy if it wrote this scenario`,
+      adviseTestData(section),
+    ];
+    return isVouchedFor ? undefined : { cause: unprovenRows, remedies };
   }
   const remedy = isTestFound ? `${adviseTestData(section)} ${learnedFiles}` : adviseTestData(section);
   return rows === 'other'

@@ -124,7 +124,8 @@ export const whyUnscored = 'the earlier run may have trained on rows that this r
 function mayReturnToSplit(section: TrainedSection): boolean {
   const { earlierSplit, startsWithoutSplit = false } = section.modelProvenance ?? {};
   if (startsWithoutSplit) return false;
-  return 'resumed' in section ? earlierSplit !== undefined && earlierSplit.isMixed !== true : true;
+  if (!('resumed' in section)) return true;
+  return earlierSplit !== undefined && earlierSplit.isMixed !== true;
 }
 
 /** Whether `heldOutIsNew` would give a resumed training its score. */

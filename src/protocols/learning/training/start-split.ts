@@ -55,4 +55,4 @@ export const heldOutIsNewAdvice =
  * split, and a model kept its first means when it went on with other rows. So only the user knows what it has learned.
  */
 export const vouchForSameRows =
-  'write heldOutIsNew: true if the model has only ever trained on these rows, in this order and with this seed';
+  'write heldOutIsNew: true beside dataset if the model has only ever trained on these rows, in this order and with this seed';

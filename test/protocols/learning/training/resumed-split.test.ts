@@ -84,7 +84,7 @@ test('a model that 0.5.0 continued on other rows keeps its first means, so equal
 
   const { evaluation, warnings } = project.readJson('third/metrics.json');
   expect(evaluation).toBeUndefined();
-  expect(warnings.join()).toMatch(/heldOutIsNew: true if the model has only ever trained on these rows/u);
+  expect(warnings.join()).toMatch(/heldOutIsNew: true beside dataset if the model has only ever trained on these/u);
   expect(warnings.join()).not.toContain('keep the earlier');
 });
 
