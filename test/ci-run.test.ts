@@ -139,7 +139,7 @@ test('names the failures of the first run again at the end', () => {
 
 test('installs NumPy into an environment of its own, and compiles it', () => {
   expect(runWith(allWell).stdout).toMatch(
-    /^python -m pip install .*numpy.*\npython -\npython: NumPy, pandas, scikit-learn, TensorBoard and Flower were installed$/mu,
+    /^python -m pip install .*numpy.*\npython -c \n(?:.+\n)+?.*compile_dir.*\n\npython: NumPy, pandas, scikit-learn, TensorBoard and Flower were installed$/mu,
   );
 });
 

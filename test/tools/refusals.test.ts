@@ -14,7 +14,7 @@ const returnedCode = /(?:return|\?| :|reason:|refusal:|code:) '([a-z]+[A-Z][A-Za
 const otherWords = new Set(
   `allRounds byOwner byRequester clientMetrics clientTest endRead minimumStake probeEvery probeSpareEvery stakePerPower
   underWay withheldSecret exclusiveMaximum exclusiveMinimum notLeader allHonest finished wrap heldOut
-  bandwidth jobs`.split(/\s+/u),
+  bandwidth jobs heldOutIsNew splitMark`.split(/\s+/u),
 );
 
 function findCodes(path: string, source: string): string[] {
