@@ -55,6 +55,9 @@ serve(
     kinds={"fixed": "frozen", "drawn": "frozen"}, base="one",
 )`;
 
+/** The stored files show no split, so a score needs the statement that their models have not learned the test rows. */
+const withNewRows = { heldOutIsNew: true };
+
 const reported = expect.stringContaining('other_base=True');
 const savedArrays = ['head', 'order', 'projection', 'salts.bytes', 'shift'];
 
@@ -72,7 +75,7 @@ test.for([
 
 test('a file of 0.4.0 that lacks drawn arrays needs other_base, and a training that starts from it recovers the lost arrays', async (context) => {
   needs(context, 'numpy');
-  const project = new DrawnProject('array_model.py');
+  const project = new DrawnProject('array_model.py', withNewRows);
   expect(project.load('load_arrays.py', 'lacking/model.safetensors')).toMatchObject({ onRightBase: reported });
   await project.train('--set', 'training.start=lacking/model.safetensors', '--set', 'training.rate=1e-12');
   const loss = expect.closeTo(JSON.parse(project.read('lacking/metrics.json')).evaluation.loss, 4);
@@ -81,7 +84,7 @@ test('a file of 0.4.0 that lacks drawn arrays needs other_base, and a training t
 
 test('a training of 0.4.0 is resumed with the weights that it had', async (context) => {
   needs(context, 'numpy');
-  const project = new DrawnProject('array_model.py', { rounds: 3 });
+  const project = new DrawnProject('array_model.py', { ...withNewRows, rounds: 3 });
   const uninterrupted = await project.train();
   await project.train('--resume', 'lacking');
   expect(project.savedNames()).toEqual(['head']);
@@ -90,7 +93,7 @@ test('a training of 0.4.0 is resumed with the weights that it had', async (conte
 
 test('a file with its drawn arrays starts a training of another seed', async (context) => {
   needs(context, 'numpy');
-  const project = new DrawnProject('array_model.py');
+  const project = new DrawnProject('array_model.py', withNewRows);
   const sets = ['start=whole.safetensors', 'seed=2'].flatMap((key) => ['--set', `training.${key}`]);
   const loss = await project.train(...sets);
   expect(project.load('load_arrays.py', 'run/model.safetensors')).toMatchObject({ loss, onRightBase: 'accepted' });
